@@ -46,10 +46,15 @@ use aesp_data_types::keys::Key;
 use aesp_decode::json::{Extent, Leaf, Member, Scalar, Shift, Step, Visitor, walk};
 use aesp_fingerprint::whole_number;
 use aesp_records::Escapes;
+use aesp_values::{given_names, places, plausible};
 use serde_json::Value;
 
 use self::{
-    accounts::Accounts, doubts::Doubts, listed_lines::ListedLines, scope::Scope, text_records::Patterns,
+    accounts::Accounts,
+    doubts::{Doubts, Kind},
+    listed_lines::ListedLines,
+    scope::Scope,
+    text_records::Patterns,
 };
 use crate::{
     DataType, Detector, Error, Finding, MAX_FINDINGS, Opened, Place,
@@ -328,18 +333,23 @@ impl<'d> Evidence<'d> {
             return self.text_value(scope, leaf);
         }
         self.leaves += 1;
-        if leaf.place == Place::Name { self.member_name(leaf) } else { self.json_value(scope, leaf) }
+        if leaf.place == Place::Name { self.member_name(scope, leaf) } else { self.json_value(scope, leaf) }
     }
 
-    fn member_name(&mut self, name: &Leaf<'_>) -> Result<(), Error> {
+    fn member_name(&mut self, scope: &Scope<'d>, name: &Leaf<'_>) -> Result<(), Error> {
         let mut scan = Scan::new(self.detector, name.text, &mut self.scratch);
         scan.run(Key::default(), "", &self.budget)?;
         let displaced = scan.displaced;
         self.keep_displaced(name, Key::default(), displaced);
-        if self.scratch.is_empty() && titles::is_person(name.text, "") {
+        if self.scratch.is_empty() && plausible::full_name(name.text) && !places::names_place(name.text) {
             let person = &self.detector.builtin.person;
             let hit = Hit::new(0, name.text.len(), person, unlisted::CONFIDENCE, Basis::Surroundings);
-            self.scratch.push(hit.by(rule_names::RECORD));
+            if given_names::has_given_name(name.text) {
+                self.scratch.push(hit.by(rule_names::RECORD));
+            } else {
+                // The address in its record may spell it.
+                self.doubt(scope, hit, Kind::Title, name);
+            }
         }
         self.keep_all(name)
     }

@@ -5,7 +5,7 @@ use std::sync::LazyLock;
 use ahash::AHashSet;
 use unicode_normalization::UnicodeNormalization;
 
-use crate::plausible;
+use crate::{names, plausible};
 
 /// The limit of RFC 5321 §4.5.3.1.3.
 const MAX_ADDRESS_BYTES: usize = 256;
@@ -16,8 +16,11 @@ const GIVEN_NAMES: &str = include_str!("given_names.txt");
 
 static GIVEN: LazyLock<AHashSet<&str>> = LazyLock::new(|| GIVEN_NAMES.split_ascii_whitespace().collect());
 
-/// Returns whether a name has a common given name among its first two words, or after its comma.
+/// Returns whether a name has a common given name among its first two words, or after its comma. A title such as `Mrs` says as much.
 pub fn has_given_name(value: &str) -> bool {
+    if names::after_salutation(value).is_some() {
+        return true;
+    }
     let given = value.split_once(", ").map_or(value, |(_, given)| given);
     given.split([' ', '-']).take(2).any(|word| GIVEN.contains(letters(word).as_str()))
 }

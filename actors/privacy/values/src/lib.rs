@@ -3,7 +3,7 @@
 //! | values | modules |
 //! |---|---|
 //! | identifiers | [`checksums`], [`phones`], [`versions`], and [`plausible`] for all that has no check digit |
-//! | names | [`names`], [`couples`], [`given_names`], [`mailbox`], [`nearby_names`], [`speakers`]; [`places`], [`things`] and [`everyday`] for those of no person |
+//! | names | [`names`], [`couples`], [`given_names`], [`mailbox`], [`named_lines`], [`nearby_names`], [`speakers`]; [`places`], [`things`] and [`everyday`] for those of no person |
 //! | layouts | [`margins`], [`lists`], [`file_names`] |
 //! | keys | [`key_words`], [`key_nouns`], [`languages`] |
 //! | addresses | [`postal`] |
@@ -27,6 +27,7 @@ pub mod lists;
 pub mod mailbox;
 pub mod margins;
 pub mod masks;
+pub mod named_lines;
 pub mod names;
 pub mod nearby_names;
 pub mod passphrases;

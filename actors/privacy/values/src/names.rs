@@ -38,6 +38,14 @@ pub fn is_salutation(cell: &str) -> bool {
     )
 }
 
+/// Returns what follows a title that only people have. Brands have `Dr`, and programs `MS`.
+pub(crate) fn after_salutation(text: &str) -> Option<&str> {
+    let (title, rest) = text.split_once(' ')?;
+    let is_title =
+        matches!(title.trim_end_matches('.'), "Mr" | "Mrs" | "Ms" | "Mx" | "Herr" | "Herrn" | "Frau" | "Mme");
+    (is_title && rest.starts_with(char::is_uppercase)).then_some(rest)
+}
+
 /// Returns whether a word is written as the second of `Robert (Bob) Trewin`.
 pub(crate) fn is_nickname(word: &str) -> bool {
     let inside = word.strip_prefix(['(', '"', '“']).and_then(|rest| rest.strip_suffix([')', '"', '”']));

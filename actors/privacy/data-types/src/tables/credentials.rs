@@ -190,7 +190,7 @@ pub(super) static ROWS: &[Row] = &[
     GENERIC.check(plausible::random_key).fields("app key|application key|auth key|logged in key|nonce key|hmac key|aes key|fernet key|crypt key|\
             cipher key|cookie key|validation key|decryption key|activation key|admin key|service key|service role key|subscription key|\
             webhook key|deploy key|unseal key|openai key|stripe key|sendgrid key|mailgun key|\
-            auth salt|logged in salt|nonce salt|hash salt|token salt|secret salt|security salt|pepper")
+            auth salt|logged in salt|nonce salt|hash salt|token salt|secret salt|security salt|encryption salt|pepper")
         .examples(&["APP_KEY=«base64:{a43}=»", "AUTH_SALT='«{a12}#! |;{a14}^&{a9}»'", "app_key: billing", "PUBLIC_KEY={a32}"]),
     GENERIC.check(|value| plausible::random_key(value) || (value.len() >= 16 && plausible::secret(value)))
         .fields("jwt key|jwt settings key|jwt options key|jwt config key").examples(&["Jwt.Key=«ThisIsWhatSignsOurTokens»", "jwt_key: primary"]),

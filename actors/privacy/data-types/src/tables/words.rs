@@ -14,13 +14,18 @@ pub(super) const PERSONS: &str = "customer|user|author|committer|owner|person|pe
     requester|approver|creator|created by|updated by|signed by|resident|insured|guarantor|borrower|visitor|supervisor|assigned to|modified by|\
     approved by|referred by|next of kin|sales rep|salesperson|emergency contact|nurse|recruiter|reports to|card owner|card member|\
     submitter|remitter|counterparty|consignee|addressee|debtor|creditor|ship to|bill to|sold to|deliver to|\
-    maintainer|project lead|team lead|submitted by|booked by|watcher|nok|mgr|apologies|absentee";
+    maintainer|project lead|team lead|submitted by|booked by|watcher|nok|mgr|apologies|absentee|attn|chairperson|chaired by|requested by|\
+    volunteer|claimant|homeowner|leaseholder|interviewee|athlete|taxpayer|trainee|apprentice|registrant|\
+    prepared by|checked by|written by|handled by|reported by|reviewed by|tested by|acked by|suggested by|authored by|signed off by|\
+    closed by|entered by|completed by|authorised by|authorized by|witnessed by";
 
 /// Keys that name somebody else than the person whom a record is about.
 const THIRD_PARTIES: &str = "owner|manager|supervisor|assignee|assigned to|created by|updated by|modified by|approved by|signed by|\
     submitted by|referred by|reports to|creator|approver|reviewer|reporter|emergency|emergency contact|next of kin|doctor|physician|nurse|sales rep|\
     salesperson|rep|representative|agent|advisor|adviser|recruiter|referrer|assistant|spouse|guardian|mother|father|teacher|\
-    guarantor|insured|watcher|nok|mgr";
+    guarantor|insured|watcher|nok|mgr|\
+    prepared by|checked by|written by|handled by|reported by|reviewed by|tested by|acked by|suggested by|authored by|signed off by|\
+    closed by|entered by|completed by|authorised by|authorized by|witnessed by";
 
 const ROLES: [(Role, &str); 7] = [
     (Role::Person, PERSONS),

@@ -17,7 +17,10 @@ use super::{
     aliases::Aliased,
     attributes, certainty, document_numbers,
     goods::Orders,
-    scope::{ADDRESS, HOLDS_NAMES, NAMED, OF_OBJECT, OF_PLACE, PAIR, PERSONAL, PERSONAL_KEY, Scope, THING},
+    scope::{
+        ADDRESS, HOLDS_NAMES, NAMED, OF_OBJECT, OF_PLACE, PAIR, PERSONAL, PERSONAL_KEY, SUPPLIED, Scope,
+        THING,
+    },
     unlisted::{Candidate, Tally},
 };
 use crate::{
@@ -178,6 +181,8 @@ impl<'d> Doubts<'d> {
     }
 
     fn add_order(&mut self, doubt: Doubt<'d>) {
+        self.orders.entry(doubt.column).or_default().has_supplier |=
+            doubt.shows & SUPPLIED != 0 && self.earlier_address.is_empty();
         if take(&mut self.is_address_new) {
             self.orders
                 .entry(doubt.column)
@@ -290,7 +295,10 @@ impl<'d> Evidence<'d> {
         let first = values.len();
         let text = &leaf.text[hit.start..hit.end];
         let is_number = matches!(kind, Kind::Unusual | Kind::Odd) && certainty::is_own_number(&hit, text);
-        if kind.is_plausible() || is_number || matches!(kind, Kind::Unlisted(_) | Kind::AmongHidden) {
+        if kind.is_plausible()
+            || is_number
+            || matches!(kind, Kind::Unlisted(_) | Kind::AmongHidden | Kind::Title)
+        {
             values.push_str(text);
         }
         let value = first..values.len();
@@ -338,6 +346,12 @@ impl<'d> Evidence<'d> {
             let counts = doubt.kind.counts_in(shows);
             if let Kind::Binary(_) = doubt.kind {
                 self.hits.extend(counts.then_some((doubt.leaf, doubt.hit)));
+                continue;
+            }
+            if doubt.kind == Kind::Title {
+                if given_names::spells(&self.doubts.address, &self.doubts.values[doubt.value.clone()]) {
+                    self.accept(&doubt, rule_names::RECORD);
+                }
                 continue;
             }
             if let Kind::Unlisted(candidate) = doubt.kind {

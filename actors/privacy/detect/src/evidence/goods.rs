@@ -3,7 +3,7 @@
 use aesp_values::given_names;
 use ahash::AHashMap;
 
-use super::names::HASHER;
+use super::{names::HASHER, unlisted::has_word};
 
 /// The names of one column that stand beside an e-mail address and a member such as `price`.
 #[derive(Default)]
@@ -15,6 +15,12 @@ pub(super) struct Orders {
     changes: usize,
     /// The names that have a common given name, or that their address spells.
     people: usize,
+    /// Whether a row's only address is its supplier's.
+    pub(super) has_supplier: bool,
+}
+
+pub(super) fn names_supplier(key: &str) -> bool {
+    ["supplier", "vendor", "manufacturer"].iter().any(|word| has_word(key, word))
 }
 
 impl Orders {
@@ -28,8 +34,9 @@ impl Orders {
         self.people += usize::from(given_names::has_given_name(name) || is_spelled);
     }
 
-    /// Returns whether the names mostly change under one address, and hardly any reads as a person's.
+    /// Returns whether the names mostly change under one address or stand beside a supplier's, and hardly any reads as a person's.
     pub(super) fn are_goods(&self) -> bool {
-        2 * self.changes > self.repeats && 10 * self.people < self.surnames.len() + self.repeats
+        (self.has_supplier || 2 * self.changes > self.repeats)
+            && 10 * self.people < self.surnames.len() + self.repeats
     }
 }

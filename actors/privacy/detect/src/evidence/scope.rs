@@ -62,6 +62,8 @@ pub(super) const NAMED: u32 = 1 << 17;
 pub(super) const BORN: u32 = 1 << 18;
 /// A `type` such as `Contact`. In Salesforce's `attributes` it is that of the record around them.
 pub(super) const PERSON_TYPE: u32 = 1 << 19;
+/// A supplier's e-mail address.
+pub(super) const SUPPLIED: u32 = 1 << 20;
 /// What a wrapper passes on.
 const ABOUT_PERSON: u32 = PERSONAL | NAMES_PERSON | ADDRESS | PERSONAL_KEY | NAMED | BORN;
 

@@ -32,6 +32,13 @@ const SUBHEADINGS: [&str; 10] = [
     "profile", "about",
 ];
 
+/// The parts of a form have these in their headings.
+#[rustfmt::skip]
+const FORM_WORDS: [&str; 18] = [
+    "contact", "contacts", "details", "info", "information", "data", "daten", "address", "profile", "record", "applicant", "holder", "customer",
+    "patient", "employee", "member", "person", "to",
+];
+
 struct Title {
     name: Range<usize>,
     /// Where the first labelled line below it has its colon.
@@ -139,7 +146,7 @@ fn title_above(text: &str, identifier: &Hit<'_>) -> Option<Title> {
         {
             let name = start + name.start..start + name.end;
             let address = &text[identifier.start..identifier.end];
-            let is_heading = line.starts_with('#') && !is_subheading(line);
+            let is_heading = (line.starts_with('#') && !is_subheading(line)) || names_section(line);
             let is_confirmed = is_person(&text[name.clone()], address)
                 || (is_heading
                     && (has_part_of(&text[name.clone()], address) || has_birth_date(&text[name.end..])));
@@ -183,6 +190,12 @@ fn heading_above(text: &str, identifier: &Hit<'_>) -> Option<Title> {
     is_name.then(|| Title::new(floor + start..floor + end, first_label, true, identifier))
 }
 
+/// Returns whether a line is a key of YAML or a section of INI, and has no word for a part of a form.
+fn names_section(line: &str) -> bool {
+    line.trim_ascii_end().ends_with([':', ']'])
+        && !line.split(|sign: char| !sign.is_alphabetic()).any(|word| is_among(&FORM_WORDS, word))
+}
+
 fn is_subheading(line: &str) -> bool {
     line.starts_with(['#', '*'])
         && is_among(&SUBHEADINGS, line.trim_matches(|sign: char| !sign.is_alphabetic()))
@@ -221,8 +234,8 @@ fn has_birth_date(below: &str) -> bool {
     labels.any(|label| ["birth", "born", "dob", "geburt"].iter().any(|word| unlisted::has_word(label, word)))
 }
 
-/// Returns whether words without a key are a person's name. The identifier may be empty.
-pub(super) fn is_person(name: &str, identifier: &str) -> bool {
+/// Returns whether words without a key are a person's name.
+fn is_person(name: &str, identifier: &str) -> bool {
     plausible::full_name(name)
         && !places::names_place(name)
         && (given_names::has_given_name(name) || given_names::spells(identifier, name))

@@ -5,7 +5,7 @@ use std::ops::Range;
 use aesp_data_types::keys::Key;
 use aesp_decode::{folding::Folded, json::Leaf, mime};
 use aesp_records::Event;
-use aesp_values::{diffs, passwords, postal, speakers};
+use aesp_values::{diffs, named_lines, passwords, postal, speakers};
 
 use super::{Evidence, addressees, headless};
 use crate::{
@@ -14,6 +14,8 @@ use crate::{
     rule_names,
 };
 
+/// The confidence of a name that only its line's place gives away.
+const BY_PLACE: f32 = 0.3;
 /// What notes put between a login and its password.
 const LOGIN_SEPARATORS: [&str; 2] = [" / ", ":"];
 
@@ -81,7 +83,7 @@ impl<'d> Evidence<'d> {
         self.layout.passages.extend(passages.iter().map(in_input));
     }
 
-    /// Adds the addresses of letters and parcels, and the speakers of a chat. `plain` is the text without its escaped letters.
+    /// Adds the addresses of letters and parcels, the names in letters and lists, and the speakers of a chat. `plain` is the text without its escaped letters.
     pub(super) fn add_letters_and_speakers(&mut self, text: &str, plain: Option<&Folded>) {
         let text = plain.map_or(text, |plain| &plain.text);
         let written = |span: Range<usize>| plain.map_or(span.clone(), |plain| plain.written(span));
@@ -90,6 +92,8 @@ impl<'d> Evidence<'d> {
             self.add_found("LOCATION", addressees::CONFIDENCE, block.lines.into_iter().map(written));
         }
         self.add_found("PERSON", addressees::CONFIDENCE, speakers::names(text).into_iter().map(written));
+        // A name that a record or an earlier result has keeps that evidence, and with it its owner.
+        self.add_found("PERSON", BY_PLACE, named_lines::names(text).into_iter().map(written));
     }
 
     fn add_found(&mut self, data_type: &str, confidence: f32, spans: impl IntoIterator<Item = Range<usize>>) {

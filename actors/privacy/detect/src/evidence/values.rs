@@ -20,7 +20,11 @@ use aesp_values::{
 use super::{
     Evidence, contacts, document_numbers,
     doubts::Kind,
-    scope::{ADDRESS, BORN, IN_DEPARTMENT, IN_SHOP, MEDIA, NAMED, NAMES_PERSON, PERSONAL, RESOURCE, Scope},
+    goods,
+    scope::{
+        ADDRESS, BORN, IN_DEPARTMENT, IN_SHOP, MEDIA, NAMED, NAMES_PERSON, PERSONAL, RESOURCE, SUPPLIED,
+        Scope,
+    },
     typed_records,
     unlisted::{self, Candidate},
     unusual::is_literal,
@@ -388,7 +392,12 @@ impl<'d> Evidence<'d> {
             scope.shows |= if is_other { NAMES_PERSON } else { PERSONAL };
         }
         match hit.data_type.name.as_str() {
-            "EMAIL_ADDRESS" => self.doubts.note_address(&text[hit.start..hit.end]),
+            "EMAIL_ADDRESS" => {
+                self.doubts.note_address(&text[hit.start..hit.end]);
+                if goods::names_supplier(Self::key_text(&self.labels, scope, leaf)) {
+                    scope.shows |= SUPPLIED;
+                }
+            }
             _ if key.names_third_party() => {}
             "PERSON" => scope.shows |= NAMED,
             "DATE_OF_BIRTH" => scope.shows |= BORN,

@@ -43,6 +43,7 @@ mod maps;
 mod margins;
 mod marked;
 mod named_columns;
+mod named_lines;
 mod observations;
 mod one_person;
 mod one_record;

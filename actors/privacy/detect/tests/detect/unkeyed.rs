@@ -64,7 +64,7 @@ fn a_heading_is_a_name_above_a_date_of_birth_or_among_other_names() {
     check_texts(&[
         "## «PERSON Jowan Polglase»\n\n- Phone: «PHONE_NUMBER +44 20 7946 0959»\n- Born: «DATE_OF_BIRTH 1975-11-30»\n",
         "## «PERSON Hedra Quarshie»\n- Email: «EMAIL_ADDRESS hedra@post.example»\n\n## «PERSON Jowan Polglase»\n- Email: «EMAIL_ADDRESS x7@post.example»\n",
-        "Hi Boris,\n\nPhone: «PHONE_NUMBER 020 7946 0971»\n",
+        "Hi «PERSON Boris»,\n\nPhone: «PHONE_NUMBER 020 7946 0971»\n",
         "## Getting Started\n- Email: «EMAIL_ADDRESS x7@post.example»\n",
     ]);
 }

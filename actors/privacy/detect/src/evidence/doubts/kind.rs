@@ -44,6 +44,8 @@ pub(in crate::evidence) enum Kind {
     Aliased,
     /// A value under a key without a type, which counts if its column has hidden values of its form.
     AmongHidden,
+    /// A member's name, which counts if the address in its record spells it.
+    Title,
     /// A word under `pass`, which counts in a login's record.
     Password,
     /// Base64, in a record that has to show this.
@@ -83,6 +85,7 @@ impl Kind {
     /// Returns whether it is so unlikely to be a finding that it leaves the shape of its record alone.
     pub(super) fn is_remote(self) -> bool {
         self.is_remembered()
+            || self == Self::Title
             || matches!(self, Self::Unlisted(Candidate { is_asked_for: false, is_confirmed: false, .. }))
     }
 
@@ -110,7 +113,9 @@ impl Kind {
             Self::Document(needs) => needs.is_met(shows),
             Self::Password => has(OF_ACCOUNT | PERSONAL),
             Self::Binary(needed) => has(needed),
-            Self::Odd | Self::Unusual | Self::Number | Self::Expiry | Self::AmongHidden => false,
+            Self::Odd | Self::Unusual | Self::Number | Self::Expiry | Self::AmongHidden | Self::Title => {
+                false
+            }
         }
     }
 }

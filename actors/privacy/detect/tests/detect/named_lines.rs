@@ -1,0 +1,43 @@
+//! Names that only their place gives away, and capitalised words in such places that are none.
+
+use crate::marked::{check_marked, check_texts, mask};
+
+#[test]
+fn a_letter_has_names_in_its_greeting_and_below_its_closing() {
+    check_texts(&[
+        "Dear Ms «PERSON Vosper»,\n\nthank you.\n\nKind regards,\n«PERSON Jowan Polglase»\nCustomer Care\n",
+        "Dear Hiring Committee,\n\nthank you.\n\nKind regards,\nCustomer Care\n",
+    ]);
+}
+
+#[test]
+fn a_list_is_of_people_by_its_heading_or_its_given_names() {
+    check_texts(&[
+        "## Attendees\n\n- «PERSON Tamsyn Vosper»\n- «PERSON Jowan Polglase» (minutes)\n\n## Agenda\n- Budget Review\n",
+        "Winners\n1. «PERSON Anna Vosper»\n2. «PERSON Jowan Uren»\n3. «PERSON Peter Trew»\n",
+        "Books\n* Peter Pan\n* Bleak House\n",
+    ]);
+}
+
+#[test]
+fn a_rare_name_is_found_as_the_key_of_its_record() {
+    check_texts(&[
+        "«PERSON Tamsyn Vosper»:\n  email: «EMAIL_ADDRESS x7@post.example»\n  dob: «DATE_OF_BIRTH 1981-02-03»\n",
+        "[«PERSON Tamsyn Vosper»]\nemail = «EMAIL_ADDRESS tv@post.example»\n",
+        "Personal Details:\n  email: «EMAIL_ADDRESS x7@post.example»\n  dob: «DATE_OF_BIRTH 1981-02-03»\n",
+    ]);
+    check_marked(
+        &[r#"{"«PERSON Tamsyn Vosper»":{"Work Email":"«EMAIL_ADDRESS tvosper@post.example»"}}"#],
+        mask,
+    );
+}
+
+#[test]
+fn titles_and_roles_show_people_and_a_supplier_shows_goods() {
+    check_texts(&[
+        "name,amount\n«PERSON Mrs Tamsyn Vosper»,1\n«PERSON Jowan Polglase»,2\n",
+        "id,title,handled_by\n1,Broken Link,«PERSON Tamsyn Vosper»\n",
+        "name,price,supplier_email\nWalnut Bowl,12,«EMAIL_ADDRESS a@a.example»\nCopper Kettle,30,«EMAIL_ADDRESS b@b.example»\n",
+        "const classes = { password: \"mt-2\" };\nexport default classes;\n",
+    ]);
+}

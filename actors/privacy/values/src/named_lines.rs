@@ -1,0 +1,101 @@
+//! Finds the names that a line's place gives away: in a letter's greeting, below its closing, and in a list of people.
+
+use std::ops::Range;
+
+use aesp_records::is_among;
+
+use crate::{everyday, given_names::has_given_name, margins, names, places, plausible, things};
+
+const MAX_LINE_BYTES: usize = 120;
+/// Fewer common given names in a list are there by chance.
+const MIN_GIVEN_NAMES: usize = 2;
+#[rustfmt::skip]
+const GREETINGS: [&str; 12] = [
+    "Dear ", "Hi ", "Hello ", "Hallo ", "Liebe ", "Lieber ", "Sehr geehrte ", "Sehr geehrter ", "Guten Tag ", "Bonjour ", "Cher ", "Chère ",
+];
+#[rustfmt::skip]
+const CLOSINGS: [&str; 14] = [
+    "regards", "kind regards", "best regards", "warm regards", "best wishes", "sincerely", "yours sincerely", "yours faithfully", "yours truly",
+    "mit freundlichen grüßen", "freundliche grüße", "viele grüße", "cordialement", "met vriendelijke groet",
+];
+#[rustfmt::skip]
+const LIST_HEADINGS: [&str; 10] = [
+    "attendees", "participants", "present", "in attendance", "absent", "apologies", "guests", "guest list", "teilnehmer", "anwesend",
+];
+
+/// The items of a list, so far.
+#[derive(Default)]
+struct List {
+    is_headed: bool,
+    items: usize,
+    names: Vec<Range<usize>>,
+}
+
+impl List {
+    fn into_people(self, text: &str) -> Vec<Range<usize>> {
+        let given = self.names.iter().filter(|name| has_given_name(&text[(*name).clone()])).count();
+        let is_of_people = self.is_headed || (given >= MIN_GIVEN_NAMES && 2 * given >= self.items);
+        if is_of_people { self.names } else { Vec::new() }
+    }
+}
+
+/// Returns those names of a text.
+pub fn names(text: &str) -> Vec<Range<usize>> {
+    let span_of = |name: &str| {
+        let start = name.as_ptr().addr() - text.as_ptr().addr();
+        start..start + name.len()
+    };
+    let mut found = Vec::new();
+    let mut list = List::default();
+    let mut above = "";
+    for whole in text.lines().filter(|line| line.contains(char::is_alphabetic)) {
+        let line = margins::content(&whole[..whole.floor_char_boundary(MAX_LINE_BYTES)], true).trim_ascii();
+        let item = without_bullet(line);
+        let name = leading_person(item);
+        found.extend(greeted(line).map(span_of));
+        if name.is_some() && is_among(&CLOSINGS, above.trim_end_matches([',', '.'])) {
+            found.extend(name.map(span_of));
+        }
+        if item.len() < line.len() || whole.starts_with("- ") {
+            list.is_headed |=
+                list.items == 0 && is_among(&LIST_HEADINGS, above.trim_matches(['#', '*', ':', ' ']));
+            list.items += 1;
+            list.names.extend(name.map(span_of));
+        } else if list.items > 0 {
+            found.extend(std::mem::take(&mut list).into_people(text));
+        }
+        above = line;
+    }
+    found.extend(list.into_people(text));
+    found
+}
+
+fn without_bullet(line: &str) -> &str {
+    let numbered = || line.trim_start_matches(|sign: char| sign.is_ascii_digit()).strip_prefix(". ");
+    ["- ", "* ", "• "].iter().find_map(|bullet| line.strip_prefix(bullet)).or_else(numbered).unwrap_or(line)
+}
+
+/// Returns the full name that is all of a line, but for a remark.
+fn leading_person(line: &str) -> Option<&str> {
+    let line = line.trim_start_matches('*');
+    if !line.starts_with(char::is_uppercase) {
+        return None;
+    }
+    let name = line.split(['*', '(', ',', '<', '—', '–']).next()?.split(" - ").next()?.trim_end();
+    let is_person = plausible::full_name(name)
+        && !places::names_place(name)
+        && !things::names_task(name)
+        && !name.split(' ').any(everyday::is_stand_in);
+    is_person.then_some(name)
+}
+
+/// Returns the name in a line that is only a greeting, if it has a title or a common given name.
+fn greeted(line: &str) -> Option<&str> {
+    let words = line.strip_suffix([',', ':', '!'])?;
+    let addressee = GREETINGS.iter().find_map(|greeting| words.strip_prefix(greeting))?;
+    let is_name = addressee.starts_with(char::is_uppercase)
+        && plausible::leading_name(addressee) == addressee
+        && plausible::name(addressee);
+    let name = names::after_salutation(addressee).unwrap_or(addressee);
+    (is_name && has_given_name(addressee)).then_some(name)
+}
