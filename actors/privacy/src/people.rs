@@ -42,6 +42,13 @@ impl NameWords {
         self.is_full() && other.is_full() && !self.0.is_subset(&other.0) && !other.0.is_subset(&self.0)
     }
 
+    /// Returns whether this is a full name, of which another is neither a part nor a longer form.
+    pub(crate) fn excludes(&self, other: &Self) -> bool {
+        let own = self.as_compared_with(other);
+        let theirs = other.as_compared_with(self);
+        own.is_full() && !own.0.is_subset(&theirs.0) && !theirs.0.is_subset(&own.0)
+    }
+
     /// Returns whether they differ by more than accents, and as far as a shared identifier of this kind requires.
     fn is_other_person(&self, other: &Self, has_same_address: bool) -> bool {
         let own = self.as_compared_with(other);

@@ -131,7 +131,10 @@ fn reversible_warning(entry: &Value) -> String {
         }
         Some("legal_hold") => "kept by a legal hold on somebody else (aesp audit hold list)",
         Some("other_identifier") => {
-            "held only under the subject's other identifiers, so erase those too, and a phone number in both its national and its international form"
+            "held only under the subject's other identifiers; export by each to check that nobody shares it, then erase those too, and a phone number in both its national and its international form"
+        }
+        Some("shared_identifier") => {
+            "in a record with another name, so somebody else seems to share one of the subject's other identifiers; erase by that identifier only if its export shows the same person"
         }
         _ => "see the certificate",
     };

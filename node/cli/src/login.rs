@@ -115,6 +115,9 @@ impl Login {
             ctx.client()?;
             profile.login = None;
         }
+        if !ctx.tenant().is_empty() {
+            shown["selected_tenant"] = ctx.tenant().into();
+        }
         profile.write(path)?;
         ctx.console.value(&shown)
     }

@@ -135,6 +135,13 @@ impl Key<'_> {
         self.rules.iter().any(|rule| rule.row.name == "EMAIL_ADDRESS")
     }
 
+    /// Returns whether its value is an identifier or the date of birth of its record's own person.
+    #[inline]
+    pub fn shows_person(&self) -> bool {
+        let is_personal = |rule: &Arc<Rule>| rule.data_type.identifies || rule.row.name == "DATE_OF_BIRTH";
+        self.rules.first().is_some_and(is_personal) && !self.is_third_party
+    }
+
     /// Returns whether its value is, or may be, a person's name.
     #[inline]
     pub fn is_name(&self) -> bool {

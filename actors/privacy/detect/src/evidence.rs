@@ -329,6 +329,8 @@ impl<'d> Evidence<'d> {
         if !self.labels.is_empty() {
             self.note_id(leaf);
         }
+        scope.is_filled |=
+            leaf.place != Place::Name && !scope.key.rules.is_empty() && plausible::filled(leaf.text);
         if leaf.written.is_some() {
             return self.text_value(scope, leaf);
         }

@@ -153,7 +153,7 @@ impl Remembered {
     }
 
     /// Returns the fingerprints of a finding's value, of that as a file in Windows-1252 has it when it is read as UTF-8, of a name
-    /// without its title, suffix or remark, of an address on one line, of a phone number without its country code, and of the distinctive parts of both.
+    /// without its title, suffix or remark, of an address on one line, of a phone number without its country code and with `00` before it, and of the distinctive parts of both.
     #[must_use]
     pub fn fingerprints(&self, finding: &Finding) -> Vec<Fingerprint> {
         let bare = if finding.data_type.name == PERSON { names::bare(&finding.value) } else { None };
@@ -164,8 +164,15 @@ impl Remembered {
         let bare = bare.filter(|name| is_distinctive(name));
         let national =
             if finding.data_type.name == "PHONE_NUMBER" { phones::national(&finding.value) } else { None };
-        let values =
-            [Some(finding.value.as_str()), bare, damaged.as_deref(), joined.as_deref(), national.as_deref()];
+        let dialled = national.is_some().then(|| finding.value.replacen('+', "00", 1));
+        let values = [
+            Some(finding.value.as_str()),
+            bare,
+            damaged.as_deref(),
+            joined.as_deref(),
+            national.as_deref(),
+            dialled.as_deref(),
+        ];
         let parts = parts::of(finding).filter(|part| parts::is_sought_alone(finding, part));
         values.into_iter().flatten().chain(parts).filter_map(|value| self.fingerprint(value)).collect()
     }

@@ -14,7 +14,7 @@ use super::joined;
 use crate::{
     Holds,
     owners::{Link, Ownership},
-    people::is_name,
+    people::{NameWords, is_name},
     phone::other_spelling,
     pseudonym,
     subject::normalised,
@@ -31,6 +31,8 @@ pub enum Reason {
     LegalHold,
     /// The value was only in a record with another of the subject's identifiers.
     OtherIdentifier,
+    /// The same, but that record has another name. So somebody else seems to share the identifier.
+    SharedIdentifier,
     /// The value came in one of the subject's sessions, and is linked neither to the subject nor to another person.
     Unlinked,
 }
@@ -55,6 +57,8 @@ pub(super) struct Values {
     plain: BTreeSet<String>,
     /// What shows them in a joined value, spelled likewise.
     items: BTreeSet<String>,
+    /// Those that are names.
+    names: BTreeSet<String>,
     /// Everybody who owns one of them.
     owners: BTreeSet<PrincipalId>,
     /// E-mail addresses that the subject doesn't own. A mail's sender and recipient own its other values together.
@@ -74,6 +78,9 @@ impl Values {
         }
         self.owners.extend(owners);
         self.plain.insert(unspelled(&token.value));
+        if is_name(&token.data_type) {
+            self.names.insert(token.value.clone());
+        }
         self.items.extend(joined::telling_item(token).map(unspelled));
         if let Some(identifier) = identifier_of(keys, token) {
             if identifier == subject {
@@ -115,6 +122,12 @@ struct Duplicate {
     ownership: Ownership,
 }
 
+/// A value that is sealed only under the subject's other identifiers.
+struct Further {
+    data_type: String,
+    value: String,
+}
+
 /// Sorts the tokens of one session after another into those that go and those that stay.
 pub(super) struct Copies<'a> {
     keys: &'a TenantKeys,
@@ -125,6 +138,9 @@ pub(super) struct Copies<'a> {
     duplicates: Vec<Duplicate>,
     /// The owners of the current session's names that aren't the subject's.
     with_other_name: BTreeSet<Vec<PrincipalId>>,
+    /// Of the current session, by their owners.
+    further: BTreeMap<Vec<PrincipalId>, Vec<Further>>,
+    name: NameWords,
     left: BTreeMap<(String, Reason), BTreeSet<String>>,
 }
 
@@ -137,6 +153,8 @@ impl<'a> Copies<'a> {
             identifiers: values.identifiers(),
             duplicates: Vec::new(),
             with_other_name: BTreeSet::new(),
+            further: BTreeMap::new(),
+            name: NameWords::of(values.names.iter().map(String::as_str)),
             left: BTreeMap::new(),
         }
     }
@@ -152,7 +170,7 @@ impl<'a> Copies<'a> {
         }
         let identifier = identifier_of(self.keys, &token);
         let is_subjects = self.values.has(identifier, &value) || self.values.are_joined_in(&token);
-        let OpenToken { key, data_type, ownership, sealers, .. } = token;
+        let OpenToken { key, data_type, ownership, sealers, value: written, .. } = token;
         if is_subjects {
             let is_identifier = identifier.is_some();
             let is_held = self.holds.hold_on(&sealers).is_some();
@@ -162,7 +180,7 @@ impl<'a> Copies<'a> {
                 self.with_other_name.insert(ownership.owners);
             }
         } else if !ownership.owners.is_empty() {
-            self.leave(data_type, Reason::OtherIdentifier, value);
+            self.further.entry(ownership.owners).or_default().push(Further { data_type, value: written });
         }
     }
 
@@ -177,6 +195,9 @@ impl<'a> Copies<'a> {
             } else {
                 to_remove.push(duplicate.key);
             }
+        }
+        for record in std::mem::take(&mut self.further).into_values() {
+            self.leave_record(record);
         }
         self.with_other_name.clear();
         to_remove
@@ -202,6 +223,15 @@ impl<'a> Copies<'a> {
 
     fn has_stranger(&self, owners: &[PrincipalId]) -> bool {
         owners.iter().any(|owner| !self.identifiers.contains(owner))
+    }
+
+    fn leave_record(&mut self, record: Vec<Further>) {
+        let mut names = record.iter().filter(|one| is_name(&one.data_type));
+        let is_shared = names.any(|name| self.name.excludes(&NameWords::of([name.value.as_str()])));
+        let reason = if is_shared { Reason::SharedIdentifier } else { Reason::OtherIdentifier };
+        for Further { data_type, value } in record {
+            self.leave(data_type, reason, unspelled(&value));
+        }
     }
 
     fn leave(&mut self, data_type: String, reason: Reason, value: String) {

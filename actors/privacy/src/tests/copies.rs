@@ -172,3 +172,14 @@ async fn an_address_that_is_folded_in_a_diff_goes_with_its_record() {
         assert!(!fixture.reverses(SESSION, &token).await, "{token}");
     }
 }
+
+#[tokio::test]
+async fn another_name_beside_her_number_is_not_reported_as_hers() {
+    for (name, reason) in [("Urs Stucki", Reason::SharedIdentifier), ("Byron, Ada", Reason::OtherIdentifier)]
+    {
+        let fixture = Fixture::new().await;
+        fixture.tokenized(SESSION, &json!({ "full_name": name, "phone": PHONE })).await;
+        fixture.tokenized(SESSION, &hers()).await;
+        assert_eq!(fixture.erase(ADA).await.unwrap().still_reversible, [one("PERSON", reason)]);
+    }
+}

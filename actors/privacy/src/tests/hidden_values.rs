@@ -281,3 +281,11 @@ async fn a_row_is_its_patients_and_not_that_of_the_staff_whose_address_it_has() 
         assert!(!fixture.reverses(SESSION, &tokens["dob"]).await, "{key}");
     }
 }
+
+#[tokio::test]
+async fn a_number_stays_hidden_with_zeros_for_its_plus() {
+    let fixture = Fixture::new().await;
+    let values = HiddenValues::default();
+    answer(&fixture, &values, &json!({ "phone": "+49 171 5550999" }), Action::Tokenize).await;
+    assert!(is_found(&call(&fixture, SESSION, &values, true).await, "see 00491715550999"));
+}

@@ -43,6 +43,15 @@ pub fn is_column_type(value: &str) -> bool {
     }
 }
 
+/// Returns whether a value says how its column is sorted or anonymised.
+#[inline]
+pub fn is_instruction(value: &str) -> bool {
+    matches!(
+        value,
+        "asc" | "desc" | "ASC" | "DESC" | "mask" | "redact" | "drop" | "hash" | "encrypt" | "tokenize"
+    )
+}
+
 /// Returns whether a value names a column by its number: `col_12`.
 pub fn is_column_number(value: &str) -> bool {
     let word = value.trim_end_matches(|sign: char| sign.is_ascii_digit());

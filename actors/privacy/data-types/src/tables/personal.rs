@@ -54,6 +54,8 @@ pub(super) static ROWS: &[Row] = &[
     PHONE.shape(r"[2-9]\d{9}|0[1-9]\d{8,9}").check(plausible::phone).context("call|ring|contact").examples(&["Please call «4155550132».", "call 1705314600"]),
     PHONE.shape(r"^[+(]*\d[\d ()./-]{2,24}\d(?: ?(?:x|ext\.? ?)\d{1,6})?").fields("phone|telephone|cellphone|mobilephone|phoneno|hphone|wphone|cphone|mphone|bphone|mobno|mobileno|telno|cellno")
         .examples(&["home_phone: «62889»", "phone: 12"]),
+    // WhatsApp repeats a card's number in a parameter.
+    PHONE.at("waid=").alone(0.8, r"waid=(?<v>\d{8,15})(?<r>)").examples(&["TEL;waid=«491715559876»"]),
     // Alone it also measures acidity.
     PHONE.check(|value| plausible::phone(value) && !value.contains(char::is_alphabetic)).fields("ph").weak_fields("phn").examples(&["Ph: «4155550132»", "ph: 7.4"]),
     PERSON.check(couples::name_or_couple).weak_fields("name|display name|first|last|middle|given|family|cn|common name|fname|nickname|known as|card name")
@@ -79,7 +81,7 @@ pub(super) static ROWS: &[Row] = &[
         .examples(&["Lives at: «9 Mill Hill, Leeds»", "residence: France"]),
     LOCATION.at("ship to |ship it to |send it to |deliver to |deliver it to |live at |lives at |moved to |address is ").parts(postal::leading_address)
         .examples(&["Ship to «12 Fore Street, Truro, TR1 2AB» by Friday.", "I live at «9 Ash Road». Thanks", "moved to 12 Other Files"]),
-    LOCATION.check(plausible::postcode).fields("zip|zip code|zip cd|postal code|postal cd|postcode|p code|pincode|eircode|pstlz").examples(&["zip=«78750»", "zip: true"]),
+    LOCATION.check(plausible::postcode).fields("zip|zip code|zip cd|postal code|postal cd|postcode|postcode code|postal zone|p code|pincode|eircode|pstlz").examples(&["zip=«78750»", "zip: true"]),
     // Alone they also mean an index and a title.
     LOCATION.check(plausible::postcode).weak_fields("индекс|індекс").examples(&["phone: 555 0132\nИндекс: «101000»\n", "Индекс: 101000"]),
     LOCATION.check(plausible::street).weak_fields("cím").examples(&["phone: 555 0132\nCím: «Fő utca 1»\n", "Cím: Egri csillagok"]),

@@ -8,7 +8,7 @@ use aesp_records::{Form, in_angle_brackets};
 use aesp_values::{
     captions::{
         MAX_CAPTION_BYTES, begins_sentence, is_button, is_column_number, is_column_type, is_complaint,
-        is_group, is_hint, is_program, is_secret_column, names_kubernetes_secret,
+        is_group, is_hint, is_instruction, is_program, is_secret_column, names_kubernetes_secret,
     },
     key_words::words,
     plausible, validation,
@@ -42,7 +42,7 @@ pub(super) fn is_caption(keys: &Keys, key: Key<'_>, name: &str, value: &str, for
     let is_variable = name.contains(char::is_uppercase) && !name.contains(char::is_lowercase);
     let holds_secret = is_variable && rule.data_type.is_secret();
     if is_column_type(value)
-        || matches!(value, "asc" | "desc" | "ASC" | "DESC")
+        || is_instruction(value)
         || is_version(rule, value)
         || (!rule.data_type.is_secret() && (is_column_number(value) || is_numbered_column(keys, rule, value)))
         || validation::is_rule_list(value)

@@ -18,8 +18,8 @@ use super::{
     attributes, certainty, document_numbers,
     goods::Orders,
     scope::{
-        ADDRESS, HOLDS_NAMES, NAMED, OF_OBJECT, OF_PLACE, PAIR, PERSONAL, PERSONAL_KEY, SUPPLIED, Scope,
-        THING,
+        ADDRESS, HOLDS_NAMES, NAMED, OF_OBJECT, OF_PLACE, PAIR, PERSONAL, PERSONAL_KEY, PERSONAL_NULL,
+        SUPPLIED, Scope, THING,
     },
     unlisted::{Candidate, Tally},
 };
@@ -178,6 +178,14 @@ impl<'d> Doubts<'d> {
     fn has_hidden_cells(&self, record: &Scope<'d>) -> bool {
         let doubts = self.waiting.iter().skip(record.first_doubt);
         doubts.filter(|doubt| doubt.kind.is_remembered()).nth(1).is_some()
+    }
+
+    /// Returns whether a value is a name or a town in a row that would be a person's, if its `email` weren't null.
+    fn counts_beside_null(&self, doubt: &Doubt<'d>, record: &Scope<'d>) -> bool {
+        doubt.shows & (PERSONAL_NULL | THING | OF_OBJECT | OF_PLACE) == PERSONAL_NULL
+            && doubt.form == Form::Data
+            && !record.is_place
+            && (doubt.kind == Kind::Place || (doubt.kind == Kind::FullName && self.may_be_addressee(doubt)))
     }
 
     fn add_order(&mut self, doubt: Doubt<'d>) {
@@ -343,7 +351,7 @@ impl<'d> Evidence<'d> {
                 continue;
             }
             doubt.shows = if is_hidden_row && doubt.kind.is_remembered() { shows | PERSONAL } else { shows };
-            let counts = doubt.kind.counts_in(shows);
+            let counts = doubt.kind.counts_in(shows) || self.doubts.counts_beside_null(&doubt, record);
             if let Kind::Binary(_) = doubt.kind {
                 self.hits.extend(counts.then_some((doubt.leaf, doubt.hit)));
                 continue;

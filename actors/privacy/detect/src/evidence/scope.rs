@@ -64,6 +64,8 @@ pub(super) const BORN: u32 = 1 << 18;
 pub(super) const PERSON_TYPE: u32 = 1 << 19;
 /// A supplier's e-mail address.
 pub(super) const SUPPLIED: u32 = 1 << 20;
+/// A null under the key of an identifier or a date of birth.
+pub(super) const PERSONAL_NULL: u32 = 1 << 21;
 /// What a wrapper passes on.
 const ABOUT_PERSON: u32 = PERSONAL | NAMES_PERSON | ADDRESS | PERSONAL_KEY | NAMED | BORN;
 
@@ -116,6 +118,8 @@ pub(crate) struct Scope<'d> {
     /// Whether its name is known to hold no built-in type.
     pub(super) has_plain_name: bool,
     has_levels: bool,
+    /// Whether it is a field whose value is more than a null.
+    pub(super) is_filled: bool,
     pub(super) schemas: Vec<&'d Value>,
     pub(super) declared: Declared<'d>,
     /// The rules of the tenant's fields that it lies below.
@@ -155,6 +159,11 @@ fn is_part_of_birth_date(outer: Key<'_>, name: &str) -> bool {
 fn is_part_of_address(outer: Key<'_>, name: &str) -> bool {
     outer.rules.first().is_some_and(|rule| rule.row.name == "LOCATION")
         && is_among(&["suite", "unit", "apt", "flat", "building"], name)
+}
+
+/// Returns whether an element of UBL only encloses the name of the party above it.
+fn is_party(name: &str) -> bool {
+    matches!(name.strip_prefix("cac:").unwrap_or(name), "Party" | "PartyName")
 }
 
 /// Returns whether a record under this key is one value, as an `address` is and a `customer` is not.
@@ -385,6 +394,8 @@ impl<'d> Evidence<'d> {
             scope.key = self.detector.keys.read(b"birth_year");
         } else if is_part_of_address(outer.key, member.name()) {
             scope.key = self.detector.keys.read(b"apartment");
+        } else if outer.key.role == Role::Person && member.shape == Shape::Record && is_party(member.name()) {
+            scope.key = outer.key;
         } else if outer.key.role == Role::Signer && member.name().eq_ignore_ascii_case("key") {
             scope.key = self.detector.keys.read(b"jwt_key");
         } else if let Some(stem) = outer.key.stem

@@ -149,7 +149,7 @@ impl<'d> Evidence<'d> {
                 }
                 (None, Some(rule)) if rule.data_type.is_secret() => self.spaced_secret(scope, rule, leaf),
                 (None, Some(rule)) if key.is_certain && is_literal(rule, name(), leaf.text, leaf.form()) => {
-                    if rule.data_type.identifies && !key.names_third_party() {
+                    if key.shows_person() {
                         scope.shows |= PERSONAL;
                     }
                     self.doubt_whole(scope, rule, Kind::Unusual, leaf)

@@ -41,3 +41,11 @@ fn titles_and_roles_show_people_and_a_supplier_shows_goods() {
         "const classes = { password: \"mt-2\" };\nexport default classes;\n",
     ]);
 }
+
+#[test]
+fn an_electronic_invoice_has_its_buyers_name_and_postcode() {
+    check_texts(&[
+        "<cac:AccountingCustomerParty><cac:Party><cac:PartyName><cbc:Name>«PERSON Oduya Brandvold»</cbc:Name></cac:PartyName></cac:Party></cac:AccountingCustomerParty>",
+        "<ram:BuyerTradeParty><ram:Name>«PERSON Oduya Brandvold»</ram:Name><ram:PostcodeCode>«LOCATION 34117»</ram:PostcodeCode></ram:BuyerTradeParty>",
+    ]);
+}

@@ -156,3 +156,22 @@ fn one_space_parts_cells_as_awk_prints_them() {
         "first_name last_name email\ngiven_name surname mail\n",
     ]);
 }
+
+#[test]
+fn a_row_is_a_persons_also_if_its_identifiers_are_null_or_unusual() {
+    check_texts(&[
+        "Name,City,Email,Phone\n«PERSON Ragna Quistorp»,«LOCATION Ulm»,,\n«PERSON Oduya Marangwe»,«LOCATION Bonn»,,\n",
+        "[{'name': '«PERSON Ragna Quistorp»', 'email': None}]",
+        "[{'name': 'Corner Bakery', 'email': None}]",
+        "Name,Birthday\n«PERSON Ragna Quistorp»,«DATE_OF_BIRTH 5 April»\n«PERSON Oduya»,«DATE_OF_BIRTH 3 December»\n",
+    ]);
+}
+
+#[test]
+fn a_row_with_another_delimiter_keeps_its_keys_after_a_gap() {
+    for gap in ["", "# second batch"] {
+        check_texts(&[&format!(
+            "customer_name,dob\n«PERSON Ragna Quistorp»,«DATE_OF_BIRTH 1971-04-05»\n{gap}\n«PERSON Oduya Marangwe»;«DATE_OF_BIRTH 1974-04-05»\n"
+        )]);
+    }
+}

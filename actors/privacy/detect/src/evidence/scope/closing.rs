@@ -5,7 +5,10 @@ use std::ops::Range;
 use aesp_data_types::{keys::Stem, member_names::Uses};
 use aesp_decode::json::{Extent, Leaf, Member, Shape};
 
-use super::{ABOUT_PERSON, Holds, NAMES_PERSON, Outline, PERSON_TYPE, PERSONAL, Scope, Source, is_attribute};
+use super::{
+    ABOUT_PERSON, Holds, NAMES_PERSON, Outline, PERSON_TYPE, PERSONAL, PERSONAL_NULL, Scope, Source,
+    is_attribute,
+};
 use crate::{
     Place,
     evidence::{
@@ -72,6 +75,9 @@ impl<'d> Evidence<'d> {
                 if scope.uses.has(Uses::CONTACT) && scope.shows & PERSONAL != 0 { NAMES_PERSON } else { 0 };
             let describes_outer = is_attribute(scope.key) || scope.key.stem == Some(Stem::Birth);
             outer.shows |= if describes_outer { scope.shows & ABOUT_PERSON } else { 0 };
+        }
+        if scope.holds == Holds::Nothing && !scope.is_filled && scope.key.shows_person() {
+            outer.shows |= PERSONAL_NULL;
         }
         if scope.shows & PERSON_TYPE != 0 && member.name() == "attributes" {
             outer.shows |= NAMES_PERSON;

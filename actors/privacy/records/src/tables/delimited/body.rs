@@ -161,11 +161,18 @@ impl<'t, 'v> Body<'t, 'v> {
 
     fn row(&self, line: Slice<'t>, lines: &mut Lines<'t>, gap: Gap) -> Row<'t> {
         let row = self.dialect.row(line, lines);
-        if row.cells.len() > 1 || gap > Gap::None || self.known == 0 || self.dialect.is_spaced {
+        if row.cells.len() > 1 || self.known == 0 || self.dialect.is_spaced {
             return row;
         }
+        // After a gap, it may as well head another table.
+        let is_like_above = |other: &Row<'_>| {
+            other.texts().any(has_digit)
+                && self.table.rows.last().is_some_and(|last| count_changes(last, other) == 0)
+        };
         retyped::row(line, self.table.width())
-            .filter(|other| other.count_keys(self.vocabulary) == 0)
+            .filter(|other| {
+                other.count_keys(self.vocabulary) == 0 && (gap == Gap::None || is_like_above(other))
+            })
             .unwrap_or(row)
     }
 
