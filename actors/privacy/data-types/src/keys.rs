@@ -3,6 +3,7 @@
 mod copies;
 mod counts;
 pub(crate) mod damaged;
+mod leading;
 mod normalised;
 mod stems;
 pub mod trie;
@@ -12,7 +13,7 @@ use std::sync::Arc;
 use aesp_decode::{expressions::columns_in, folding::may_fold, words::run_start};
 use aesp_records::Vocabulary;
 
-pub use self::stems::Stem;
+pub use self::{leading::names_other, stems::Stem};
 use self::{
     normalised::Normalised,
     trie::{Trie, is_separator},
@@ -317,6 +318,15 @@ impl Keys {
     }
 
     fn read_normalised(&self, key: &[u8]) -> Key<'_> {
+        let known = self.before_remark(key).unwrap_or_else(|| self.read_words(key));
+        if known.is_field() || known.role == Role::Thing {
+            known
+        } else {
+            self.before_unknown(key).unwrap_or(known)
+        }
+    }
+
+    fn read_words(&self, key: &[u8]) -> Key<'_> {
         let key: &[u8] = match key {
             // As OFX spells it. Elsewhere an `acct_id` is any account's.
             b"ACCTID" => b"account_number",

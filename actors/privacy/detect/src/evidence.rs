@@ -330,7 +330,7 @@ impl<'d> Evidence<'d> {
             self.note_id(leaf);
         }
         scope.is_filled |=
-            leaf.place != Place::Name && !scope.key.rules.is_empty() && plausible::filled(leaf.text);
+            leaf.place != Place::Name && !scope.key.rules.is_empty() && plausible::present(leaf.text);
         if leaf.written.is_some() {
             return self.text_value(scope, leaf);
         }

@@ -149,12 +149,12 @@ impl<'t> Records<'t> {
         }
     }
 
-    /// Adds an empty list for a member that is null, if that is an e-mail address or a phone number. Its key still shows a person's record.
+    /// Adds an empty list for a member that is null, if that is an e-mail address, a phone number or a birth date. Its key still shows a person's record.
     pub fn null(&mut self, key: Cow<'t, str>, at: usize) {
         let has = |word: &str| {
             key.as_bytes().windows(word.len()).any(|part| part.eq_ignore_ascii_case(word.as_bytes()))
         };
-        if has("mail") || has("phone") {
+        if ["mail", "phone", "telefon", "birth"].into_iter().any(has) || key.eq_ignore_ascii_case("dob") {
             self.open(Some(key), Container::List, at);
             self.close(at);
         }

@@ -13,6 +13,8 @@ const ROLES: [&str; 22] = [
     "press", "marketing", "finance", "noreply", "security", "jobs", "shop",
 ];
 
+const PROVIDERS: [&str; 7] = ["gmail.", "hotmail.", "outlook.", "yahoo.", "icloud.", "gmx.", "example."];
+
 /// A mail address, in lower case.
 pub struct Mailbox {
     /// The letters before its `@`.
@@ -24,6 +26,23 @@ pub struct Mailbox {
 #[must_use]
 pub fn is_role_address(address: &str) -> bool {
     Mailbox::of(address).is_some_and(|mailbox| mailbox.is_role())
+}
+
+/// Returns whether a value is an address with a mistake: `ada(at)example.org`, `ada @example.org`, `ada.gmail.com`.
+pub fn is_mistyped(value: &str) -> bool {
+    let is_written = |sign: char| sign.is_alphanumeric() || " .,_-+@#()[]".contains(sign);
+    let has_sign = ["@", "(at)", "[at]", " at ", "#"].iter().any(|sign| value.contains(sign));
+    let is_server =
+        ["smtp.", "imap.", "pop.", "mail.", "mx.", "www."].iter().any(|host| value.starts_with(host));
+    let has_provider = PROVIDERS.iter().any(|name| value.find(name).is_some_and(|at| at > 0)) && !is_server;
+    let has_domain = value
+        .rsplit_once(['.', ','])
+        .is_some_and(|(_, last)| last.len() > 1 && last.chars().all(char::is_alphabetic));
+    value.starts_with(char::is_alphanumeric)
+        && value.chars().all(is_written)
+        && value.matches(' ').count() <= 2
+        && has_domain
+        && (has_sign || has_provider)
 }
 
 impl Mailbox {

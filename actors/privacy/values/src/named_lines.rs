@@ -56,7 +56,7 @@ pub fn names(text: &str) -> Vec<Range<usize>> {
         if name.is_some() && is_among(&CLOSINGS, above.trim_end_matches([',', '.'])) {
             found.extend(name.map(span_of));
         }
-        if item.len() < line.len() || whole.starts_with("- ") {
+        if item.len() < line.len() || whole.starts_with("- ") || name == Some(line) {
             list.is_headed |=
                 list.items == 0 && is_among(&LIST_HEADINGS, above.trim_matches(['#', '*', ':', ' ']));
             list.items += 1;

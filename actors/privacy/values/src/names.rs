@@ -4,7 +4,7 @@ use std::ops::Range;
 
 use aesp_records::is_among;
 
-use crate::{captions, couples, everyday, places, plausible};
+use crate::{captions, couples, everyday, given_names, places, plausible};
 
 #[rustfmt::skip]
 const TITLES: [&str; 29] = [
@@ -176,7 +176,9 @@ pub fn is_keyword_name(value: &str) -> bool {
 /// Returns whether a value is one capitalised word, under a key whose values are seldom logins or teams, as an `owner`'s are.
 pub fn is_surname_under(key: &str, value: &str) -> bool {
     const KEYS: [&str; 7] = ["customer", "patient", "employee", "guest", "student", "passenger", "applicant"];
-    is_among(&KEYS, key)
+    const RELATIVES: [&str; 6] =
+        ["spouse", "mother", "father", "guardian", "emergency_contact", "emergency contact"];
+    (is_among(&KEYS, key) || (is_among(&RELATIVES, key) && given_names::has_given_name(value)))
         && plausible::present(value)
         && !is_among(&STATUSES, value)
         && value.starts_with(char::is_uppercase)

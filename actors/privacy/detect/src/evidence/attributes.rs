@@ -15,7 +15,7 @@ use super::scope::{
 const PERSONAL_ENDINGS: &str = "salary|job title|hire date|hired at|hired on|date of hire|date hired|gender|employee id|employee no|\
     employee number|emp id|emp no|staff id|staff number|student id|marital status|nationality|occupation|hourly rate|hourly wage|\
     patient id|patient no|patient number|diagnosis|blood type|member no|member number|membership no|membership number|mitgliedsnummer|\
-    loyalty points|sick days|allergies|\
+    last login|last login at|password hash|loyalty points|sick days|allergies|\
     gross pay|net pay|gehalt|personalnummer|eintrittsdatum|geschlecht|familienstand|salaire|salario|salário|sueldo|stipendio|salaris";
 /// These count as whole names: a `max_age` is a cache's.
 const PERSONAL_NAMES: &str =

@@ -285,7 +285,8 @@ impl<'d> Doubts<'d> {
         if doubt.may_be_addressee && doubt.kind == Kind::FullName {
             column.addressees += 1;
             let name = &self.values[doubt.value.clone()];
-            column.given_names += usize::from(doubt.form == Form::Data && given_names::has_given_name(name));
+            column.given_names +=
+                usize::from(doubt.form != Form::Literal && given_names::has_given_name(name));
             column.has_address |= doubt.shows & ADDRESS != 0;
         }
         column.plausible += usize::from(doubt.kind.is_plausible());

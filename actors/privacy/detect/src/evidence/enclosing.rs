@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use aesp_data_types::{
     forms::has_form,
-    keys::{Key, Keys, MAX_KEY_BYTES, Role},
+    keys::{Key, Keys, MAX_KEY_BYTES, Role, names_other},
     rule::{Rule, is_among},
 };
 use aesp_decode::json::{Leaf, Member};
@@ -26,19 +26,6 @@ const MAX_DEPTH: u8 = 4;
 /// Under a key such as `mobile` or `cell`, a shorter number may be anything.
 const MIN_UNCERTAIN_PHONE_DIGITS: usize = 9;
 
-/// A key with one of these words names something else than the field around it.
-#[rustfmt::skip]
-const OTHER: [&str; 89] = [
-    "at", "on", "by", "since", "until", "last", "created", "updated", "modified", "changed", "deleted", "added", "verified", "confirmed",
-    "checked", "validated", "recorded", "synced", "issued", "issue", "expires", "expiry", "expiration", "verification", "creation", "update",
-    "meta", "metadata", "audit", "id", "ids", "uid", "uuid", "ref", "reference", "version", "revision", "etag", "hash", "fingerprint", "otp",
-    "count", "total", "sum", "mean", "min", "max", "minimum", "maximum", "length", "size", "nulls", "missing", "distinct", "unique", "rows",
-    "score", "confidence", "age", "duration", "ttl", "timeout", "offset", "zone", "timezone", "nanos", "nanoseconds", "price", "cost", "fee",
-    "amount", "balance", "balances", "available", "limit", "population", "model", "sku", "status", "error", "errors", "default", "example",
-    "examples", "placeholder", "pattern", "description", "title", "extension",
-];
-/// A date may be written under these, and a number isn't.
-const TIMES: [&str; 8] = ["time", "timestamp", "ts", "date", "seconds", "millis", "ms", "epoch"];
 #[rustfmt::skip]
 const DATE_PARTS: [&str; 14] =
     ["year", "month", "day", "y", "m", "d", "yyyy", "yy", "mm", "dd", "part", "parts", "days", "seconds"];
@@ -114,9 +101,7 @@ impl<'d> Enclosing<'d> {
             return self;
         }
         let has_word = |listed: &[&str]| words(name).any(|word| is_among(listed, word));
-        let times: &[&str] = if self.is_date() { &[] } else { &TIMES };
-        let is_other = |word| is_among(&OTHER, word) || is_among(times, word);
-        if self.depth == MAX_DEPTH || name.len() > MAX_KEY_BYTES || words(name).any(is_other) {
+        if self.depth == MAX_DEPTH || name.len() > MAX_KEY_BYTES || names_other(name, self.is_date()) {
             return Self::default();
         }
         // An `area_code` is a place.

@@ -12,6 +12,7 @@ use aesp_decode::{
 };
 use aesp_records::Form;
 use aesp_values::{
+    mailbox,
     masks::is_masked,
     names::{self, is_keyword_name, is_written_as_login},
     passwords, plausible, postal, source_code, things,
@@ -149,10 +150,12 @@ impl<'d> Evidence<'d> {
                 }
                 (None, Some(rule)) if rule.data_type.is_secret() => self.spaced_secret(scope, rule, leaf),
                 (None, Some(rule)) if key.is_certain && is_literal(rule, name(), leaf.text, leaf.form()) => {
-                    if key.shows_person() {
-                        scope.shows |= PERSONAL;
-                    }
-                    self.doubt_whole(scope, rule, Kind::Unusual, leaf)
+                    self.unusual(scope, key, rule, leaf)
+                }
+                (None, Some(rule))
+                    if key.is_mail() && leaf.form() == Form::Data && mailbox::is_mistyped(leaf.text) =>
+                {
+                    self.unusual(scope, key, rule, leaf)
                 }
                 // A farm or a hamlet.
                 (None, Some(rule)) if is_address_of_one_word(rule, leaf) => {
@@ -196,6 +199,14 @@ impl<'d> Evidence<'d> {
             self.keep_displaced(leaf, key, displaced);
             self.show(scope, key, leaf);
         }
+    }
+
+    /// Notes a value that counts although it lacks its key's form.
+    fn unusual(&mut self, scope: &mut Scope<'d>, key: Key<'d>, rule: &'d Rule, leaf: &Leaf<'_>) {
+        if key.shows_person() {
+            scope.shows |= PERSONAL;
+        }
+        self.doubt_whole(scope, rule, Kind::Unusual, leaf);
     }
 
     /// Judges a name whose decoration has hits of its own: `[Ann Trew](mailto:ann@example.org)`.

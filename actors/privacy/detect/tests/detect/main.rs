@@ -35,6 +35,7 @@ mod irregular;
 mod joined_strings;
 mod json_cells;
 mod layouts;
+mod long_headings;
 mod lookalikes;
 mod loose_headings;
 mod mail;

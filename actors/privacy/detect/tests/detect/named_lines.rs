@@ -15,6 +15,7 @@ fn a_list_is_of_people_by_its_heading_or_its_given_names() {
     check_texts(&[
         "## Attendees\n\n- «PERSON Tamsyn Vosper»\n- «PERSON Jowan Polglase» (minutes)\n\n## Agenda\n- Budget Review\n",
         "Winners\n1. «PERSON Anna Vosper»\n2. «PERSON Jowan Uren»\n3. «PERSON Peter Trew»\n",
+        "«PERSON Sarah Miller»\n«PERSON Oduya Marangwe»\n«PERSON Peter Trew»\n",
         "Books\n* Peter Pan\n* Bleak House\n",
     ]);
 }

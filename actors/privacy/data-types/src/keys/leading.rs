@@ -1,0 +1,74 @@
+//! Reads a key that begins with a field and goes on with other words: `dob_iso`, `Home address including postcode`.
+
+use aesp_values::key_words::{next_word, words};
+
+use super::{Key, Keys, Role};
+use crate::rule::is_among;
+
+/// How many words a field has at most, with those before it.
+const MAX_WORDS: usize = 4;
+/// These begin a remark on how to fill in a field.
+#[rustfmt::skip]
+const REMARKS: [&str; 10] = ["incl", "including", "inkl", "as", "if", "please", "dd", "mm", "tt", "yyyy"];
+/// A key with one of these words names something else than the field around it.
+#[rustfmt::skip]
+const OTHER: [&str; 89] = [
+    "at", "on", "by", "since", "until", "last", "created", "updated", "modified", "changed", "deleted", "added", "verified", "confirmed",
+    "checked", "validated", "recorded", "synced", "issued", "issue", "expires", "expiry", "expiration", "verification", "creation", "update",
+    "meta", "metadata", "audit", "id", "ids", "uid", "uuid", "ref", "reference", "version", "revision", "etag", "hash", "fingerprint", "otp",
+    "count", "total", "sum", "mean", "min", "max", "minimum", "maximum", "length", "size", "nulls", "missing", "distinct", "unique", "rows",
+    "score", "confidence", "age", "duration", "ttl", "timeout", "offset", "zone", "timezone", "nanos", "nanoseconds", "price", "cost", "fee",
+    "amount", "balance", "balances", "available", "limit", "population", "model", "sku", "status", "error", "errors", "default", "example",
+    "examples", "placeholder", "pattern", "description", "title", "extension",
+];
+/// A date may be written under these, and a number isn't.
+const TIMES: [&str; 8] = ["time", "timestamp", "ts", "date", "seconds", "millis", "ms", "epoch"];
+
+/// Returns whether the words after or below a field name something else than its value, as `updated_at` does.
+pub fn names_other(name: &str, is_date: bool) -> bool {
+    words(name).any(|word| is_among(&OTHER, word) || (!is_date && is_among(&TIMES, word)))
+}
+
+/// Returns the first words of a key, in growing number, each with the rest.
+fn splits(key: &str) -> impl Iterator<Item = (&str, &str)> {
+    let words = std::iter::successors(next_word(key), |(_, rest)| next_word(rest)).take(MAX_WORDS);
+    words.map(|(_, rest)| key.split_at(key.len() - rest.len())).filter(|(_, rest)| !rest.is_empty())
+}
+
+impl Keys {
+    /// Returns the field of personal data that stands before a remark in a heading.
+    pub(super) fn before_remark(&self, key: &[u8]) -> Option<Key<'_>> {
+        if !key.first()?.is_ascii_uppercase() || !key.contains(&b' ') {
+            return None;
+        }
+        let is_remark = |rest: &str| next_word(rest).is_some_and(|(word, _)| is_among(&REMARKS, word));
+        let (head, _) = splits(str::from_utf8(key).ok()?).find(|(_, rest)| is_remark(rest))?;
+        let field = self.read_words(head.as_bytes());
+        let is_secret = field.rules.iter().any(|rule| rule.data_type.is_secret());
+        (field.is_field() && !is_secret && field.role != Role::Person).then_some(field)
+    }
+
+    /// Returns a weak key for a number or a date before unknown words. Its value then needs its form, and a person's record.
+    pub(super) fn before_unknown(&self, key: &[u8]) -> Option<Key<'_>> {
+        let is_certain = |head: &str| {
+            self.longest(head.as_bytes()).is_some_and(|word| {
+                word.field.is_certain && !word.field.rules.is_empty() && word.field.role != Role::Person
+            })
+        };
+        let (head, rest) = splits(str::from_utf8(key).ok()?).find(|(head, _)| is_certain(head))?;
+        // After a dot it is a member of the field, and after a slash another heading.
+        let own = rest.split('/').next().filter(|own| !own.starts_with('.'))?;
+        let field = self.read_words(head.as_bytes());
+        let rule = field.rules.first()?;
+        if field.may_count || names_other(own, rule.row.name == "DATE_OF_BIRTH") {
+            return None;
+        }
+        // The rules of these weak keys are stricter than those of the certain ones.
+        let weak = match rule.row.name {
+            "PHONE_NUMBER" => self.read_words(b"phn").weak,
+            "DATE_OF_BIRTH" => self.read_words(b"birth").weak,
+            _ => rule.data_type.identifies.then_some(&**rule),
+        };
+        Some(Key { weak: Some(weak?), is_third_party: self.has_third_party(key), ..Key::default() })
+    }
+}
