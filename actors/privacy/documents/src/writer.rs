@@ -34,6 +34,10 @@ impl<'t, 'r> Writer<'t, 'r> {
         self.vocabulary.knows(key)
     }
 
+    pub(super) fn is_field(&self, key: &str) -> bool {
+        self.vocabulary.is_field(key)
+    }
+
     pub(super) fn open(&mut self, key: Key<'t>, container: Container, start: usize) {
         self.openings.push(Opening { key, container, start });
     }

@@ -15,6 +15,11 @@ pub trait Vocabulary {
     /// Returns whether a key says, or may say, that its value is sensitive.
     fn knows(&self, key: &str) -> bool;
 
+    /// Returns whether a known key gives its value a type. Others, such as `id`, only bear on what is found.
+    fn is_field(&self, key: &str) -> bool {
+        self.knows(key)
+    }
+
     /// Returns whether a value is evidently a person's name, whatever its key.
     fn is_name(&self, _value: &str) -> bool {
         false

@@ -28,6 +28,7 @@ mod redis;
 mod side_by_side;
 mod slots;
 mod snapshot;
+mod sql_cases;
 mod tables;
 
 pub use aesp_record_model::{

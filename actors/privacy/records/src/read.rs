@@ -26,7 +26,7 @@ use crate::{
     blame,
     code::{self, Language, Passage, Role, Syntax},
     config, database_logs, escaped_json, forms, headed, leaders, multipart, passwd, php, printed_strings,
-    redis, side_by_side, snapshot, tables,
+    redis, side_by_side, snapshot, sql_cases, tables,
 };
 
 /// How deep texts are read in texts, as in a string in a diff in a code fence. Each level reads its bytes once more.
@@ -213,6 +213,7 @@ fn has_both_sides(diff: &str) -> bool {
 fn read_plain<'t>(input: Input<'t, '_>, named: Option<Syntax>, depth: usize, records: &mut Records<'t>) {
     database_logs::violated_keys(input, records);
     database_logs::parameters(input, records);
+    sql_cases::read(input, records);
     multipart::fields(input, records);
     php::read(input, records);
     config::new_values(input, records);

@@ -3,7 +3,7 @@
 use aesp_records::is_among;
 
 use crate::{
-    names,
+    everyday, names,
     plausible::{self, leading_name},
 };
 
@@ -49,7 +49,7 @@ pub fn name_not_path(value: &str) -> bool {
 /// For keys such as `owner`, whose value may as well be a role or a firm.
 pub fn full_name_or_couple(value: &str) -> bool {
     let has_full_name = |(one, other)| plausible::full_name(one) || plausible::full_name(other);
-    plausible::full_name(value)
+    (plausible::full_name(value) && !everyday::is_business_phrase(value))
         || names::is_chinese(value)
         || (is_couple(value) && partners(value).is_some_and(has_full_name))
 }

@@ -23,6 +23,21 @@ const STAND_INS: &str = "account|admin|administrator|anon|anonymised|anonymized|
     order|orders|other|owner|patient|payment|pending|person|placeholder|private|product|redacted|recipient|removed|sales|sample|seller|sender|service|shop|\
     staff|store|student|supplier|support|system|team|temp|test|tester|testing|unassigned|undefined|unknown|unnamed|user|vendor|visitor|withheld";
 
+/// Words in the names of teams, senders and reports, and of well-known vendors. Hardly anybody has one for a surname.
+const BUSINESS: &str = include_str!("business_words.txt");
+
+/// Returns whether all of several words are those of a team or a service: `Customer Success`.
+pub fn is_business_phrase(value: &str) -> bool {
+    value.contains(' ')
+        && value.split(' ').all(|word| is_business_word(word) || is_stand_in(word))
+        && !is_stand_in(value)
+}
+
+fn is_business_word(word: &str) -> bool {
+    static WORDS: LazyLock<AHashSet<&str>> = LazyLock::new(|| BUSINESS.split_ascii_whitespace().collect());
+    WORDS.contains(word.to_ascii_lowercase().as_str())
+}
+
 /// Returns whether another occurrence of a value, in any later result, is likely to mean the same.
 pub fn is_distinctive(value: &str) -> bool {
     if !plausible::is_distinctive(value) {
@@ -32,7 +47,7 @@ pub fn is_distinctive(value: &str) -> bool {
     if !value.contains(char::is_alphabetic) {
         return signs >= MIN_DIGITS;
     }
-    signs > 1 && !is_everyday(value) && !is_stand_in(value)
+    signs > 1 && !is_everyday(value) && !is_stand_in(value) && !is_business_word(value)
 }
 
 /// Returns whether a value has only words such as those of `Deleted User`.

@@ -55,9 +55,12 @@ fn has_words(value: &str) -> bool {
     2 * words.map(str::len).sum::<usize>() > value.len()
 }
 
-/// Returns whether data has a word that names a password, which people also choose as one.
+/// Returns whether data has a word that names a password or its variable, which people also choose as one.
 pub fn is_own_name(value: &str, form: Form) -> bool {
-    form == Form::Data && is_among(&["password", "passwort", "passwd", "secret"], value)
+    let is_variable = value
+        .strip_prefix('$')
+        .is_some_and(|word| word.contains(char::is_lowercase) && word.chars().all(char::is_alphabetic));
+    form == Form::Data && (is_variable || is_among(&["password", "passwort", "passwd", "secret"], value))
 }
 
 /// Returns whether a value is binary data as Python prints it: `b'\xbb \x0b'`.

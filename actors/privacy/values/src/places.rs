@@ -5,7 +5,7 @@ use std::sync::LazyLock;
 use aesp_records::is_among;
 use ahash::AHashSet;
 
-use crate::{patterns::list, things};
+use crate::{everyday, patterns::list, things};
 
 /// Words that are common surnames, such as `Hall`, `Park` and `Church`, are left out.
 const WORDS: &str = "shop|shops|store|stores|market|supermarket|mart|mall|outlet|boutique|bakery|butchers|grocery|groceries|deli|pharmacy|\
@@ -38,4 +38,5 @@ pub fn names_place(value: &str) -> bool {
     lower.split_once(' ').is_some_and(|(first, _)| is_among(&FIRST_WORDS, first))
         || lower.split([' ', ',', '.', '-', '(', ')']).any(is_telling)
         || things::names_thing(value)
+        || everyday::is_business_phrase(value)
 }

@@ -1,11 +1,14 @@
 //! Finds where a value ends that only a label begins: `Patient: Ada Byron came in`.
 
+use std::sync::LazyLock;
+
 use aesp_data_types::{
     keys::{Key, Role},
-    rule::Rule,
+    rule::{Rule, ascii},
 };
 use aesp_decode::{folding::Folded, words::run_start};
 use aesp_values::{couples, given_names, names, places, plausible, postal};
+use regex::bytes::Regex;
 
 /// How much of a text is read in its plain spelling.
 const FOLDED_BYTES: usize = 512;
@@ -137,6 +140,11 @@ fn first_sentence(text: &str) -> &str {
 
 /// Returns the words up to the one that completes a date, if the text begins with one.
 fn date(text: &str) -> &str {
+    static SPACED: LazyLock<Regex> =
+        LazyLock::new(|| ascii(r"^\d{1,4}(?: [-/.])? \d\d?(?: [-/.])? \d{1,4}\b|^\d\d?\. \d\d?\. \d{4}"));
+    if let Some(found) = SPACED.find(text.as_bytes()) {
+        return &text[found.range()];
+    }
     let mut end = 0;
     let mut digits = 0;
     // `2 de enero de 1981`

@@ -71,6 +71,10 @@ impl Vocabulary for KnownKeys<'_> {
             || (name == "kind" && *self.has_secret.get_or_init(|| self.text.contains("Secret")))
     }
 
+    fn is_field(&self, name: &str) -> bool {
+        self.keys.read(name.as_bytes()).is_field()
+    }
+
     fn is_name(&self, value: &str) -> bool {
         aesp_values::given_names::is_common_full_name(value)
     }

@@ -12,7 +12,7 @@ use aesp_decode::{
 };
 use aesp_records::Form;
 use aesp_values::{
-    mailbox,
+    everyday, mailbox,
     masks::is_masked,
     names::{self, is_keyword_name, is_written_as_login},
     passwords, plausible, postal, source_code, things,
@@ -148,6 +148,11 @@ impl<'d> Evidence<'d> {
                 (None, Some(rule)) if rule.data_type.is_secret() && is_word_under_pass(name(), leaf) => {
                     self.doubt_whole(scope, rule, Kind::Password, leaf)
                 }
+                (None, Some(rule))
+                    if rule.data_type.is_secret() && passwords::is_own_name(leaf.text, leaf.form()) =>
+                {
+                    self.word_for_password(scope, leaf)
+                }
                 (None, Some(rule)) if rule.data_type.is_secret() => self.spaced_secret(scope, rule, leaf),
                 (None, Some(rule)) if key.is_certain && is_literal(rule, name(), leaf.text, leaf.form()) => {
                     self.unusual(scope, key, rule, leaf)
@@ -229,7 +234,10 @@ impl<'d> Evidence<'d> {
         let has_street = || (rule.row.name == "LOCATION" && postal::is_address(leaf.text)).then_some(true);
         let settled = scope.parent.settles(&rule.data_type).or_else(has_street);
         if settled == Some(false)
-            || (rule.row.name == "PERSON" && (things::names_task(leaf.text) || things::names_site(leaf.text)))
+            || (rule.row.name == "PERSON"
+                && (things::names_task(leaf.text)
+                    || things::names_site(leaf.text)
+                    || everyday::is_business_phrase(leaf.text)))
         {
             return;
         }

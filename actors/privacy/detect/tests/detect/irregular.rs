@@ -143,3 +143,43 @@ fn angle_brackets_hold_a_value_or_a_placeholder() {
         "last_name: &lt;LastName&gt;\npassword: &lt;your password&gt;\napi_key: &lt;Secret&gt;\n",
     ]);
 }
+
+#[test]
+fn another_finding_does_not_take_an_elements_label_away() {
+    check_texts(&[
+        r#"<Person dob="«DATE_OF_BIRTH 1984-03-12»"><Id type="ssn">«US_SSN 536904399»</Id></Person>"#,
+    ]);
+}
+
+#[test]
+fn a_date_with_spaces_is_found_whole() {
+    for date in ["03 / 04 / 1980", "1980 - 04 - 03", "03 04 1980", "03. 04. 1980"] {
+        check_texts(&[&format!("Date of birth: «DATE_OF_BIRTH {date}»\n")]);
+    }
+}
+
+#[test]
+fn a_bulk_update_gives_its_column_to_each_branch() {
+    check_texts(&[
+        "UPDATE c SET last_name = CASE id WHEN 1 THEN '«PERSON O''Neil»' WHEN 'end' THEN '«PERSON Uren»' END, plan = CASE id WHEN 1 THEN 'Gold' END;",
+    ]);
+}
+
+#[test]
+fn a_password_may_look_like_a_variable_among_others() {
+    check_texts(&[
+        "user,password\na,«PASSWORD Wint3r2026»\nb,«PASSWORD $ecretPass»\n",
+        "password: $dbPass\n",
+    ]);
+}
+
+#[test]
+fn teams_and_page_headings_are_no_people() {
+    check_texts(&[
+        "Contact: Customer Success\n",
+        // A display name is masked, but its words are not sought.
+        "From: «PERSON Order Confirmation» <«EMAIL_ADDRESS orders@shop.example»>\nSubject: Your confirmation\n",
+        "Contact: «PERSON Success Okafor»\n",
+        "EMPNO SURNAME      DOB\n00001 «PERSON FAIRCLOUGH»   «DATE_OF_BIRTH 19840312»\n\x0cACME PAYROLL       PAGE 2\n",
+    ]);
+}

@@ -129,7 +129,7 @@ impl<'t> Elements<'_, 't, '_> {
         let has_children = node.after > index + 1;
         let own_label = if has_value || has_children { self.label(index, has_value_child) } else { None };
         // `<secret name="customer">…` is a secret, whatever it is called.
-        let is_general = || (has_value && node.is_named(&GENERAL)) || !self.writer.knows(member.key);
+        let is_general = || (has_value && node.is_named(&GENERAL)) || !self.writer.is_field(member.key);
         let label = if own_label.is_some() && is_general() { own_label } else { None };
         let Some(key) = label.or(given) else { return member };
         let wraps_value = has_value_child || (has_children && node.is_named(&WRAPPERS));
@@ -191,7 +191,10 @@ impl<'t> Elements<'_, 't, '_> {
             return None;
         }
         let labels = names.iter().filter_map(|name| self.tree.attribute_text(node, name));
-        labels.map(dialects::label_key).find(|key| key.len() <= MAX_KEY_BYTES && self.writer.knows(key))
+        let known = labels
+            .map(dialects::label_key)
+            .filter(|key| key.len() <= MAX_KEY_BYTES && self.writer.knows(key));
+        known.min_by_key(|key| !self.writer.is_field(key))
     }
 
     /// Writes an element. `key` is that of its record.

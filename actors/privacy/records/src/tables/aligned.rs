@@ -83,7 +83,7 @@ fn read_block<'t>(candidate: &Candidate<'t, '_>, continues: bool) -> Option<Tabl
         .filter(|next| {
             let is_aligned =
                 if has_types { !next.text.starts_with('#') } else { looks_aligned(next.text, line.text) };
-            is_aligned && !shape::is_rule(next.text) && !is_sentence(next.text)
+            is_aligned && !shape::is_rule(next.text) && !is_sentence(next.text) && !heads_page(next.text)
         })
         .collect();
     // The text may be cut off amid a cell.
@@ -140,6 +140,15 @@ fn is_sentence(line: &str) -> bool {
         && !line.contains('@')
         && !has_digit(line)
         && shape::is_prose(line)
+}
+
+/// Returns whether a line ends like `PAGE 2`, and either follows a form feed or goes on with `of 3`.
+fn heads_page(line: &str) -> bool {
+    let last = line.trim_ascii().rsplit("  ").next().unwrap_or_default();
+    let Some((word, number)) = last.split_once(' ') else { return false };
+    word.eq_ignore_ascii_case("page")
+        && number.starts_with(|first: char| first.is_ascii_digit())
+        && (line.starts_with('\x0c') || number.to_ascii_lowercase().contains(" of "))
 }
 
 /// Returns whether a line has a wide gap, or ends where the header does.
@@ -260,7 +269,7 @@ impl<'t> Body<'t, '_> {
             if !is_repeat && is_after_gap && self.is_next_header(&placed.row, &lines) {
                 break;
             }
-            let is_row = !is_repeat && !is_sentence(line.text);
+            let is_row = !is_repeat && !is_sentence(line.text) && !heads_page(line.text);
             let fits = placed.is_aligned || (!is_after_gap && has_gap(line.text));
             // A short row, or a cell's second line.
             let is_fragment =
