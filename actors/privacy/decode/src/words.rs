@@ -79,3 +79,18 @@ pub fn run_start(text: &[u8], to: usize, limit: usize, test: impl Fn(u8) -> bool
 pub fn is_base64(byte: u8) -> bool {
     byte.is_ascii_alphanumeric() || matches!(byte, b'+' | b'/')
 }
+
+/// Returns whether a byte is a letter or digit of ASCII. Hashes mix those at random, so it takes no branch that could be mispredicted.
+#[inline]
+pub fn is_alphanumeric(byte: u8) -> bool {
+    const TABLE: [bool; 256] = {
+        let mut table = [false; 256];
+        let mut byte = 0;
+        while byte < table.len() {
+            table[byte] = (byte as u8).is_ascii_alphanumeric();
+            byte += 1;
+        }
+        table
+    };
+    TABLE[usize::from(byte)]
+}

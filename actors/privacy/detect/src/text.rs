@@ -14,7 +14,9 @@ use aesp_decode::{
     decorations,
     folding::Folded,
     line_folds::indented_breaks,
-    words::{begins_word, is_letter_at, run_end, run_start, stands_apart, without_zero_fraction},
+    words::{
+        begins_word, is_alphanumeric, is_letter_at, run_end, run_start, stands_apart, without_zero_fraction,
+    },
 };
 use aesp_records::in_angle_brackets;
 use aesp_values::{
@@ -188,8 +190,8 @@ impl<'d, 't> Scan<'d, 't> {
     fn identifier(&mut self, digit: usize) -> usize {
         let bytes = self.bytes;
         let builtin = self.detector.builtin;
-        let mut next = run_end(bytes, digit, |byte| byte.is_ascii_alphanumeric());
-        let start = run_start(bytes, digit, IDENTIFIER_BYTES, |byte| byte.is_ascii_alphanumeric());
+        let mut next = run_end(bytes, digit, is_alphanumeric);
+        let start = run_start(bytes, digit, IDENTIFIER_BYTES, is_alphanumeric);
         let is_joined = match bytes[..start] {
             [.., b'0'..=b'9', b'.'] => bytes.get(next) != Some(&b'-'),
             [.., b'0'..=b'9', b'-'] => next - digit > 3 || bytes.get(next) != Some(&b'.'),

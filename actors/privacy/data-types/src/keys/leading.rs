@@ -1,6 +1,9 @@
 //! Reads a key that begins with a field and goes on with other words: `dob_iso`, `Home address including postcode`.
 
+use std::sync::LazyLock;
+
 use aesp_values::key_words::{next_word, words};
+use ahash::AHashSet;
 
 use super::{Key, Keys, Role};
 use crate::rule::is_among;
@@ -26,13 +29,40 @@ const TIMES: [&str; 8] = ["time", "timestamp", "ts", "date", "seconds", "millis"
 
 /// Returns whether the words after or below a field name something else than its value, as `updated_at` does.
 pub fn names_other(name: &str, is_date: bool) -> bool {
-    words(name).any(|word| is_among(&OTHER, word) || (!is_date && is_among(&TIMES, word)))
+    static WORDS: LazyLock<AHashSet<&str>> = LazyLock::new(|| AHashSet::from_iter(OTHER));
+    let is_other = |word: &str| {
+        if word.contains(char::is_uppercase) { is_among(&OTHER, word) } else { WORDS.contains(word) }
+    };
+    words(name).any(|word| is_other(word) || (!is_date && is_among(&TIMES, word)))
 }
 
 /// Returns the first words of a key, in growing number, each with the rest.
 fn splits(key: &str) -> impl Iterator<Item = (&str, &str)> {
     let words = std::iter::successors(next_word(key), |(_, rest)| next_word(rest)).take(MAX_WORDS);
     words.map(|(_, rest)| key.split_at(key.len() - rest.len())).filter(|(_, rest)| !rest.is_empty())
+}
+
+/// Rules out most keys by the first letters of their first two words.
+fn may_begin_with_number_field(key: &[u8]) -> bool {
+    let begins_field = |word: &[u8]| {
+        word.first_chunk::<3>().is_some_and(|first| {
+            matches!(
+                &first.map(|byte| byte.to_ascii_lowercase()),
+                b"dob"
+                    | b"dat"
+                    | b"bir"
+                    | b"geb"
+                    | b"pho"
+                    | b"tel"
+                    | b"ssn"
+                    | b"pas"
+                    | b"nat"
+                    | b"iba"
+                    | b"mrn"
+            )
+        })
+    };
+    key.split(|byte| matches!(byte, b'_' | b' ')).take(2).any(begins_field)
 }
 
 impl Keys {
@@ -50,6 +80,9 @@ impl Keys {
 
     /// Returns a weak key for a number or a date before unknown words. Its value then needs its form, and a person's record.
     pub(super) fn before_unknown(&self, key: &[u8]) -> Option<Key<'_>> {
+        if !may_begin_with_number_field(key) {
+            return None;
+        }
         let is_certain = |head: &str| {
             self.longest(head.as_bytes()).is_some_and(|word| {
                 word.field.is_certain && !word.field.rules.is_empty() && word.field.role != Role::Person

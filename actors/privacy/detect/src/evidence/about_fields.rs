@@ -1,6 +1,10 @@
 //! Takes a key's types from a value that only names, describes or counts its field, as code and captions do.
 
-use aesp_data_types::{forms::is_date_call, keys::Key, rule::is_among};
+use aesp_data_types::{
+    forms::is_date_call,
+    keys::{Key, Role},
+    rule::is_among,
+};
 use aesp_decode::json::Leaf;
 use aesp_records::Form;
 use aesp_values::{
@@ -20,6 +24,10 @@ impl<'d> Evidence<'d> {
 
     fn field_for(&self, scope: &Scope<'d>, leaf: &Leaf<'_>) -> Key<'d> {
         let key = scope.key;
+        // The `name` of a repository is no finding either way.
+        if key.rules.is_empty() && scope.parent.role == Role::Thing {
+            return key;
+        }
         let name = Self::key_text(&self.labels, scope, leaf);
         // Only a program has anything but values under a key that a tenant lists.
         if key.rules.iter().any(|rule| tenant::is_field(rule))

@@ -9,16 +9,21 @@ use aesp_data_types::{
     member_names::Uses,
 };
 use aesp_decode::classes::Classes;
+use aesp_values::plausible;
 use ahash::RandomState;
 
 use super::{attributes, maps::Map, ordinary::Ordinary};
-use crate::{Detector, layout::is_surname_key, one_person::Path, qualifier::Qualifier};
+use crate::{
+    Detector, error::Budget, layout::is_surname_key, one_person::Path, qualifier::Qualifier, text::Scan,
+};
 
 /// A name of letters alone that is shorter holds no built-in type.
 const PLAIN_NAME_BYTES: usize = 32;
+const MAX_ID_DIGITS: usize = 12;
 const MAX_KEPT_DIGITS: usize = 2;
 /// The results of a few large APIs have some 2,000 names. They must seldom displace each other.
-const SETS: usize = 2_048;
+const SETS: usize = 4_096;
+const MAX_KEPT: u16 = 8_192;
 /// How many names share a set.
 const WAYS: usize = 4;
 /// Its seeds are fixed, so that a stream's findings depend on the text alone. A collision only joins two columns.
@@ -28,22 +33,22 @@ thread_local! {
     static KEPT: RefCell<Kept> = RefCell::new(Kept::new());
 }
 
-/// The readings by the names' spellings. A new name replaces the last in its set.
+/// The readings by the names' spellings. A new name replaces the last in its set, and all go when there are too many.
 ///
-/// Most look-ups need only the first entry of a set. So those lie side by side, apart from the readings, and fit the processor's caches.
+/// They lie in the order of their first use, which later documents of the same kind repeat. So the processor can load them ahead.
 struct Kept {
+    /// The positions of each set's names. That of an empty place is past the last entry.
+    sets: Vec<[u16; WAYS]>,
     entries: Vec<Entry>,
     readings: Vec<Reading>,
 }
 
-#[derive(Clone, Copy, Default)]
 #[repr(align(64))]
 struct Entry {
     spelling: Spelling,
     ordinary: Option<Ordinary>,
 }
 
-#[derive(Clone, Copy, Default)]
 struct Reading {
     name: Name<'static>,
     /// It is read when a member of this name first has a finding.
@@ -52,38 +57,29 @@ struct Reading {
 
 impl Kept {
     fn new() -> Self {
-        Self { entries: vec![Entry::default(); WAYS * SETS], readings: vec![Reading::default(); WAYS * SETS] }
+        Self { sets: vec![[MAX_KEPT; WAYS]; SETS], entries: Vec::new(), readings: Vec::new() }
     }
 
     #[inline(always)]
-    fn position(&mut self, spelling: Spelling) -> Option<usize> {
-        let set = spelling.set();
-        if self.entries[set].spelling == spelling { Some(set) } else { self.older_position(spelling) }
-    }
-
-    /// Moves the name to the front of its set, because a document repeats its names.
-    #[inline(never)]
-    fn older_position(&mut self, spelling: Spelling) -> Option<usize> {
-        let set = spelling.set();
-        let at = (1..WAYS).map(|way| way * SETS + set).find(|at| self.entries[*at].spelling == spelling)?;
-        self.entries.swap(set, at);
-        self.readings.swap(set, at);
-        Some(set)
+    fn position(&self, spelling: Spelling) -> Option<usize> {
+        let mut positions = self.sets[spelling.set()].into_iter().map(usize::from);
+        positions.find(|at| self.entries.get(*at).is_some_and(|entry| entry.spelling == spelling))
     }
 
     fn insert(&mut self, entry: Entry, name: Name<'static>) {
-        let set = entry.spelling.set();
-        for at in (1..WAYS).rev().map(|way| way * SETS + set) {
-            self.entries[at] = self.entries[at - SETS];
-            self.readings[at] = self.readings[at - SETS];
+        if self.entries.len() == usize::from(MAX_KEPT) {
+            *self = Self::new();
         }
-        self.entries[set] = entry;
-        self.readings[set] = Reading { name, owner: None };
+        let set = &mut self.sets[entry.spelling.set()];
+        let way = set.iter().position(|at| *at == MAX_KEPT).unwrap_or(WAYS - 1);
+        set[way] = self.entries.len() as u16;
+        self.entries.push(entry);
+        self.readings.push(Reading { name, owner: None });
     }
 }
 
-/// All bytes of a short name, which compare without a call. That of an empty place has no length.
-#[derive(Clone, Copy, Default, PartialEq, Eq)]
+/// All bytes of a short name, which compare without a call.
+#[derive(Clone, Copy, PartialEq, Eq)]
 struct Spelling {
     length: usize,
     /// They overlap unless the name fills them.
@@ -115,7 +111,11 @@ impl Spelling {
 
     #[inline]
     fn set(self) -> usize {
-        (mixed(self.head as u64, (self.tail ^ self.tail >> 64) as u64) >> 32) as usize % SETS
+        (mixed(
+            (self.head ^ self.head >> 64) as u64,
+            (self.tail ^ self.tail >> 64) as u64 ^ self.length as u64,
+        ) >> 32) as usize
+            % SETS
     }
 }
 
@@ -167,10 +167,28 @@ pub(super) fn is_plain(text: &str) -> bool {
     text.len() < PLAIN_NAME_BYTES && Classes::of(text.as_bytes()).is_plain_name()
 }
 
-/// Returns whether a name is like `content-type`, `line1` or `node.js`.
+/// Returns whether a name is like `content-type`, `line1`, `screen size` or `node.js`.
 fn is_made_of_words(text: &str) -> bool {
-    text.bytes().all(|byte| byte.is_ascii_lowercase() || byte.is_ascii_digit() || b"_-./".contains(&byte))
-        && text.bytes().filter(u8::is_ascii_digit).count() <= MAX_KEPT_DIGITS
+    // Words beside a number may be a street.
+    let most_digits = if text.contains(' ') { 0 } else { MAX_KEPT_DIGITS };
+    text.bytes().all(|byte| byte.is_ascii_lowercase() || byte.is_ascii_digit() || b"_-./ ".contains(&byte))
+        && text.bytes().filter(u8::is_ascii_digit).count() <= most_digits
+}
+
+/// Returns whether a name of digits and hyphens is too short for a card, or a day. No type has those forms.
+#[inline]
+pub(super) fn is_id_or_day(text: &str) -> bool {
+    matches!(text.as_bytes(), [b'2', b'0', _, _, b'-', b'0' | b'1', _, b'-', _, _])
+        || (text.len() <= MAX_ID_DIGITS && plausible::is_digits(text))
+}
+
+#[cold]
+fn has_no_hits(text: &str) -> bool {
+    let detector = Detector::builtin();
+    let mut hits = Vec::new();
+    let scanned =
+        Scan::new(&detector, text, &mut hits).run(Key::default(), "", &Budget::for_bytes(text.len()));
+    scanned.is_ok() && hits.is_empty()
 }
 
 impl<'d> Name<'d> {
@@ -191,11 +209,18 @@ impl<'d> Name<'d> {
             if text.starts_with(|first: char| first.is_ascii_digit())
                 && text.bytes().all(|byte| byte.is_ascii_digit() || byte == b'-')
             {
-                return reader(&Name { hash: HASHER.hash_one(text), ..Name::default() });
+                return reader(&Name {
+                    hash: HASHER.hash_one(text),
+                    is_plain: is_id_or_day(text),
+                    ..Name::default()
+                });
             }
-            let name = Name::read(keys, text);
+            let mut name = Name::read(keys, text);
             if name.is_plain || is_made_of_words(text) {
-                let ordinary = if name.is_plain { Ordinary::of(&name, text) } else { None };
+                // A dot may divide a path.
+                name.is_plain = name.is_plain || (!text.contains('.') && has_no_hits(text));
+                let is_index = text.starts_with(|first: char| first.is_ascii_digit());
+                let ordinary = if name.is_plain && !is_index { Ordinary::of(&name, text) } else { None };
                 kept.insert(Entry { spelling, ordinary }, name);
             }
             reader(&name)
@@ -227,7 +252,7 @@ impl<'d> Name<'d> {
 
 #[cfg(test)]
 mod tests {
-    use super::{KEPT, Name, PLAIN_NAME_BYTES, Spelling, WAYS};
+    use super::{KEPT, MAX_KEPT, Name, PLAIN_NAME_BYTES, Spelling, WAYS, has_no_hits, is_id_or_day};
     use crate::Detector;
 
     fn is_field(detector: &Detector, text: &str) -> bool {
@@ -267,6 +292,22 @@ mod tests {
         assert!(!is_field(&builtin, "badge"));
         assert!(is_field(&tenant, "badge"));
         assert!(!is_field(&builtin, "badge"));
+    }
+
+    #[test]
+    fn names_keep_their_meanings_when_there_are_too_many() {
+        let detector = Detector::builtin();
+        for number in 0..3 * MAX_KEPT {
+            assert!(!is_field(&detector, &format!("{number:016b}").replace('0', "q").replace('1', "x")));
+            assert!(is_field(&detector, "email"));
+        }
+    }
+
+    proptest::proptest! {
+        #[test]
+        fn an_id_or_a_day_holds_no_type(name in "[0-9]{1,12}|20[0-9]{2}-[01][0-9]-[0-9]{2}") {
+            assert!(is_id_or_day(&name) && has_no_hits(&name));
+        }
     }
 
     #[test]

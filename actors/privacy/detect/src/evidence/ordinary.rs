@@ -19,7 +19,7 @@ use super::{
     accounts::Accounts,
     aliases, details,
     names::{self, Name},
-    scope::{IN_DEPARTMENT, Scope, THING},
+    scope::{IN_DEPARTMENT, PERSONAL_KEY, PERSONAL_NULL, Scope, THING},
     unlisted, values,
 };
 use crate::{
@@ -27,7 +27,7 @@ use crate::{
     text::{Scan, is_timestamp},
 };
 
-/// What a name says that neither gives its value a type nor takes another's key.
+/// What a name says that doesn't take another's key.
 #[derive(Clone, Copy)]
 pub(super) struct Ordinary {
     role: Role,
@@ -36,17 +36,25 @@ pub(super) struct Ordinary {
     shows: u32,
     /// Whether a rule asks for this very name. Most names need no comparison with those.
     has_own_rule: bool,
+    /// Whether it gives its value a type, so that only a null passes.
+    is_field: bool,
 }
 
 impl Ordinary {
     pub(super) fn of(name: &Name<'_>, text: &str) -> Option<Self> {
-        let is_special = name.key.is_field()
-            || name.has_levels
+        let is_special = name.has_levels
             || name.uses.has(Uses::VALUE.and(Uses::TYPED).and(Uses::ITEMS))
             || name.attribute == IN_DEPARTMENT;
-        let shows = name.attribute | if name.uses.has(Uses::OF_THING) { THING } else { 0 };
+        let mut shows = name.attribute | if name.uses.has(Uses::OF_THING) { THING } else { 0 };
+        if name.key.rules.first().is_some_and(|rule| rule.data_type.identifies) {
+            shows |= PERSONAL_KEY;
+        }
+        if name.key.shows_person() {
+            shows |= PERSONAL_NULL;
+        }
+        let is_field = name.key.is_field();
         let has_own_rule = values::may_declare(text) || Accounts::is_login(text);
-        (!is_special).then_some(Self { role: name.key.role, uses: name.uses, shows, has_own_rule })
+        (!is_special).then_some(Self { role: name.key.role, uses: name.uses, shows, has_own_rule, is_field })
     }
 }
 
@@ -77,6 +85,9 @@ impl<'d> Evidence<'d> {
         let is_boolean = matches!(value, Scalar::Boolean);
         if !is_boolean {
             let Some(ordinary) = Name::ordinary(name) else { return false };
+            if ordinary.is_field && !matches!(value, Scalar::Null) {
+                return false;
+            }
             if let Scalar::String(text) = value {
                 if !self.is_harmless(ordinary, name, text) {
                     return false;

@@ -369,6 +369,7 @@ impl<'d> Evidence<'d> {
         let row = if scope.position.is_some() && outer.has_row_label(member) { scope.position } else { None };
         if let Some(index) = index(member.step).or(row) {
             scope.source = Source::Container;
+            scope.has_plain_name = row.is_none() && names::is_id_or_day(member.name());
             // The lines of a log have columns in common, and two tables don't.
             let is_own_column = (outer.is_text && member.shape == Shape::List) || scope.position.is_none();
             scope.column = if is_own_column { HASHER.hash_one((outer.column, index)) } else { outer.column };

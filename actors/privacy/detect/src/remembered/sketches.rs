@@ -1,18 +1,10 @@
 //! Rules out most words without a keyed hash. A sketch shows a word's first letters, so only a document's own values have them.
 
+use aesp_decode::words::is_alphanumeric;
 use aesp_fingerprint::{next_part, plain_part};
 use unicode_normalization::{UnicodeNormalization, char::is_combining_mark};
 
 const BITS: usize = 1 << 15;
-const IS_ALPHANUMERIC: [bool; 256] = {
-    let mut table = [false; 256];
-    let mut byte = 0;
-    while byte < table.len() {
-        table[byte] = (byte as u8).is_ascii_alphanumeric();
-        byte += 1;
-    }
-    table
-};
 
 /// A bit for the length and the outer letters of each value's first part.
 pub(super) struct Sketches(Vec<u64>);
@@ -43,7 +35,7 @@ impl Sketches {
     pub(super) fn skip(&self, text: &[u8], from: usize) -> usize {
         let mut word = from;
         for (at, byte) in (from..).zip(&text[from..]) {
-            if IS_ALPHANUMERIC[usize::from(*byte)] {
+            if is_alphanumeric(*byte) {
                 continue;
             }
             // Escapes, terminal sequences and other alphabets move the bounds of words.
