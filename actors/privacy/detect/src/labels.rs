@@ -113,6 +113,7 @@ impl<'d> Labels<'d> {
                     key.as_deref().unwrap_or_default(),
                     &text.text[value.span.clone()],
                 );
+                signs.note_flag(key.as_deref().unwrap_or_default());
                 if matches!(key.as_deref(), Some("code" | "value")) {
                     signs.note_code(&text.text[value.span.clone()]);
                 }
@@ -291,6 +292,14 @@ impl<'d, 'r> Finder<'d, 'r> {
     }
 }
 
+/// Amid a text, `true` is a value like any other.
+fn is_true(member: Member<'_>, extent: &Extent<'_>) -> bool {
+    match extent.within {
+        Some(within) => within.text.get(extent.value.clone()) == Some("true"),
+        None => member.is_boolean && extent.value.len() == "true".len(),
+    }
+}
+
 /// Returns whether the [`Finder`] asks for a scalar by this name, which has no [`Uses`].
 fn has_own_rule(name: &str) -> bool {
     matches!(name, SENSITIVE | "coding" | web_keys::KEY_TYPE)
@@ -386,8 +395,7 @@ impl<'d> Visitor for Finder<'d, '_> {
         member: Member<'_>,
         extent: &Extent<'_>,
     ) {
-        let is_true = member.is_boolean && extent.value.len() == "true".len();
-        outer.is_sensitive |= is_true && member.name() == SENSITIVE;
+        outer.is_sensitive |= member.name() == SENSITIVE && is_true(member, extent);
         let is_scalar = member.shape == Shape::Scalar;
         self.close(scope, member.name());
         outer.has_literal |= scope.has_literal;

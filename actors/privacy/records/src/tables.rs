@@ -112,7 +112,7 @@ pub(crate) fn read<'t>(input: Input<'t, '_>, records: &mut Records<'t>) -> Vec<R
 /// Returns the end of the table that a text begins with, if that has a known key.
 pub(crate) fn leading_table_end(input: Input<'_, '_>) -> Option<usize> {
     let mut rest = Lines::new(input.text, input.start, Margin::None);
-    let mut line = rest.next()?.without_byte_order_mark();
+    let mut line = rest.find(|line| !line.text.trim_ascii().is_empty())?.without_byte_order_mark();
     let mut previous = "";
     if shape::is_rule(line.text) {
         previous = line.text;

@@ -208,16 +208,22 @@ pub fn addressed_blocks(text: &str) -> Vec<AddressedBlock> {
     let mut floor = 0;
     for end in memchr::memchr_iter(b'\n', text.as_bytes()) {
         let line = &text[std::mem::replace(&mut start, end + 1)..end];
-        let heading = line.starts_with('#').then(|| line.trim_start_matches(['#', ' ']));
-        let indented = heading.unwrap_or_else(|| margins::content(line, true));
+        let content = margins::content(line, true);
+        // An indented `#` begins a comment.
+        let is_heading = content.starts_with('#') && !line.starts_with("  ");
+        let indented = if is_heading { content.trim_start_matches(['#', ' ']) } else { content };
         let name = indented.trim_ascii_end().trim_end_matches([',', '\\']);
         if end < floor || name.len() > MAX_NAME_BYTES || !plausible::full_name(name) {
             continue;
         }
         let name_start = end - indented.len();
         let span = name_start..name_start + name.len();
-        let has_gap = heading.is_some() && text[start..].starts_with(['\r', '\n']);
-        let lines = block_below(text, if has_gap { start } else { span.end });
+        let has_gap =
+            is_heading && text[start..].trim_start_matches(['+', '-', ' ']).starts_with(['\r', '\n']);
+        let lines = block_below(
+            text,
+            if has_gap { start + usize::from(text[start..].starts_with(['+', '-'])) } else { span.end },
+        );
         let Some(last) = lines.last() else { continue };
         if is_addressed(name, &Vec::from_iter(lines.iter().map(|line| &text[line.clone()]))) {
             floor = last.end;

@@ -183,3 +183,17 @@ fn teams_and_page_headings_are_no_people() {
         "EMPNO SURNAME      DOB\n00001 «PERSON FAIRCLOUGH»   «DATE_OF_BIRTH 19840312»\n\x0cACME PAYROLL       PAGE 2\n",
     ]);
 }
+
+#[test]
+fn a_file_keeps_its_findings_behind_a_mark_or_a_blank_line_and_in_a_diff() {
+    let files = [
+        "{\"conn\":{\"sensitive\":true,\"value\":\"«SECRET Xk29fjq7zAb»\"}}\n",
+        "# «PERSON Sarah Quarrie»\n\n«LOCATION 14 Mill Lane, Exeter EX4 3AB»\n",
+        "last_name,comment\n«PERSON Oldenkamp»,\"steps:\n\n1: open\n2: close\"\n«PERSON Renner»,ok\n",
+    ];
+    for file in files {
+        let added = String::from_iter(file.lines().map(|line| format!("+{line}\n")));
+        let diff = format!("--- /dev/null\n+++ b.txt\n@@ -0,0 +1,{} @@\n{added}", file.lines().count());
+        check_texts(&[&format!("\u{feff}{file}"), &format!("\n{file}"), &diff]);
+    }
+}
