@@ -46,7 +46,7 @@ use aesp_data_types::keys::Key;
 use aesp_decode::json::{Extent, Leaf, Member, Scalar, Shift, Step, Visitor, walk};
 use aesp_fingerprint::whole_number;
 use aesp_records::Escapes;
-use aesp_values::{given_names, places, plausible};
+use aesp_values::{everyday, given_names, places, plausible};
 use serde_json::Value;
 
 use self::{
@@ -128,6 +128,8 @@ pub(crate) struct Evidence<'d> {
     doubts: Doubts<'d>,
     listed: ListedLines,
     accounts: Accounts,
+    /// The latest name that a key gave.
+    latest_name: String,
     /// Grows with each value that is or may be a finding.
     marks: usize,
     scratch: Vec<Hit<'d>>,
@@ -213,6 +215,7 @@ impl<'d> Evidence<'d> {
             doubts: Doubts::default(),
             listed: ListedLines::default(),
             accounts: Accounts::default(),
+            latest_name: String::new(),
             marks: 0,
             scratch: Vec::new(),
         }
@@ -275,7 +278,21 @@ impl<'d> Evidence<'d> {
         } else if hit.is_certain && hit.basis == Basis::Form && whole_number(value).is_some() {
             self.respelled.push((hit.data_type, value.into()));
         }
+        if hit.rule == rule_names::KEY && Arc::ptr_eq(hit.data_type, &self.detector.builtin.person) {
+            self.note_half_of_name(value);
+        }
         self.hits.push((leaf, hit));
+    }
+
+    /// An everyday surname isn't sought alone, so it is sought with the given name in the field before it.
+    fn note_half_of_name(&mut self, half: &str) {
+        let is_given = |name: &str| {
+            !name.contains(' ') && everyday::is_distinctive(name) && given_names::has_given_name(name)
+        };
+        if everyday::is_everyday(half) && is_given(&self.latest_name) {
+            self.respelled.push((&self.detector.builtin.person, format!("{} {half}", self.latest_name)));
+        }
+        half.clone_into(&mut self.latest_name);
     }
 
     /// Has a value sought in the rest of the document.

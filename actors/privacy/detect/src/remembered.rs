@@ -2,6 +2,7 @@
 //!
 //! Each part of a text costs one keyed hash. The parts after it are hashed only where a value begins with it.
 
+mod attached;
 mod cells;
 pub(crate) mod columns;
 mod file_names;
@@ -25,7 +26,7 @@ use aesp_fingerprint::{HashKey, next_part, plain_part, whole_number};
 use aesp_values::{
     everyday::is_distinctive,
     file_names::{folders, is_in_file_name, stems},
-    names, phones,
+    names, phones, postal,
 };
 use ahash::{AHashMap, AHashSet};
 
@@ -153,7 +154,8 @@ impl Remembered {
     }
 
     /// Returns the fingerprints of a finding's value, of that as a file in Windows-1252 has it when it is read as UTF-8, of a name
-    /// without its title, suffix or remark, of an address on one line, of a phone number without its country code and with `00` before it, and of the distinctive parts of both.
+    /// without its title, suffix or remark, of an address on one line, of a phone number without its country code and with `00` before it,
+    /// of a postcode without its space, and of the distinctive parts of a name or an address.
     #[must_use]
     pub fn fingerprints(&self, finding: &Finding) -> Vec<Fingerprint> {
         let bare = if finding.data_type.name == PERSON { names::bare(&finding.value) } else { None };
@@ -164,6 +166,7 @@ impl Remembered {
         let bare = bare.filter(|name| is_distinctive(name));
         let national =
             if finding.data_type.name == "PHONE_NUMBER" { phones::national(&finding.value) } else { None };
+        let postcode = postal::is_distinct_postcode(&finding.value).then(|| finding.value.replace(' ', ""));
         let dialled = national.is_some().then(|| finding.value.replacen('+', "00", 1));
         let values = [
             Some(finding.value.as_str()),
@@ -172,6 +175,7 @@ impl Remembered {
             joined.as_deref(),
             national.as_deref(),
             dialled.as_deref(),
+            postcode.as_deref(),
         ];
         let parts = parts::of(finding).filter(|part| parts::is_sought_alone(finding, part));
         values.into_iter().flatten().chain(parts).filter_map(|value| self.fingerprint(value)).collect()
@@ -243,6 +247,11 @@ impl Remembered {
         if index.exact.is_empty() {
             return Ok(());
         }
+        if index.type_names.iter().any(|name| matches!(name.as_str(), "PASSWORD" | "SECRET")) {
+            drop(index);
+            self.find_after_options(text, budget, &mut found)?;
+            index = self.read();
+        }
         if index.digit_counts != 0 {
             drop(index);
             self.find_numbers(text, &mut found);
@@ -253,6 +262,7 @@ impl Remembered {
             if index.sketches.is_none() {
                 drop(index);
                 self.find_name_pairs(text, &mut found);
+                self.find_logins(text, &mut found);
                 self.find_middle_names(text, &mut found);
                 index = self.read();
             }

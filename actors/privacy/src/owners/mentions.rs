@@ -24,7 +24,10 @@ pub(super) fn link(values: &mut HashMap<FindingKey, Ownership>, findings: &[Find
         }
     }
     for mention in mentions {
-        let Some(Some(owners)) = bearers.get(mention.value.as_str()) else { continue };
+        // Its record may have a full name in two fields.
+        let by_words =
+            || mention.value.split(' ').filter_map(|word| bearers.get(word)).find(|one| one.is_some());
+        let Some(Some(owners)) = bearers.get(mention.value.as_str()).or_else(by_words) else { continue };
         let ownership = values.entry(FindingKey::of(mention)).or_default();
         for owner in owners {
             ownership.add_eraser(*owner);

@@ -289,3 +289,29 @@ async fn a_number_stays_hidden_with_zeros_for_its_plus() {
     answer(&fixture, &values, &json!({ "phone": "+49 171 5550999" }), Action::Tokenize).await;
     assert!(is_found(&call(&fixture, SESSION, &values, true).await, "see 00491715550999"));
 }
+
+#[tokio::test]
+async fn a_value_stays_hidden_where_it_is_attached_or_joined() {
+    for (file, text, value) in [
+        ("DB_PASSWORD=Xk29fjq7Lm\n", "7z a -pXk29fjq7Lm b.7z", "Xk29"),
+        ("first_name,last_name\nSarah,Brown\n", "ls /home/sarah.brown sarah_brown.pdf", "brown"),
+    ] {
+        let fixture = Fixture::new().await;
+        let values = HiddenValues::default();
+        for result in [json!([file, text]), json!(text)] {
+            let seen = answer(&fixture, &values, &result, Action::Tokenize).await.to_string();
+            assert!(!seen.contains(value), "{seen}");
+        }
+    }
+}
+
+#[tokio::test]
+async fn a_postcode_stays_hidden_without_its_space_and_a_town_takes_no_verb_along() {
+    let fixture = Fixture::new().await;
+    let values = HiddenValues::default();
+    let row = json!({ "last_name": "Garside", "postcode": "LS6 2QT", "city": "Reading" });
+    answer(&fixture, &values, &row, Action::Redact).await;
+    let seen =
+        answer(&fixture, &values, &json!("Garside called. Reading about LS62QT"), Action::Redact).await;
+    assert_eq!(seen, "[PERSON] called. Reading about [LOCATION]");
+}

@@ -56,6 +56,9 @@ pub(super) static ROWS: &[Row] = &[
         .examples(&["home_phone: «62889»", "phone: 12"]),
     // WhatsApp repeats a card's number in a parameter.
     PHONE.at("waid=").alone(0.8, r"waid=(?<v>\d{8,15})(?<r>)").examples(&["TEL;waid=«491715559876»"]),
+    // These also have names, of people and of functions.
+    PHONE.check(|value| plausible::is_digits(value) && value.len() >= 10 && plausible::phone(value)).fields("caller|callee")
+        .examples(&["caller: «07700900444»", "callee: main"]),
     // Alone it also measures acidity.
     PHONE.check(|value| plausible::phone(value) && !value.contains(char::is_alphabetic)).fields("ph").weak_fields("phn").examples(&["Ph: «4155550132»", "ph: 7.4"]),
     PERSON.check(couples::name_or_couple).weak_fields("name|display name|first|last|middle|given|family|cn|common name|fname|nickname|known as|card name")
@@ -72,9 +75,11 @@ pub(super) static ROWS: &[Row] = &[
     PERSON.check(couples::full_name_or_couple).fields(PERSONS).examples(&["Patient: «Ada Byron» came in", "To: «Ada Byron» <ada@example.org>", "author: ada", "owner: Example Corp"]),
     LOCATION.check(plausible::place).weak_fields("city|city nm|cty|cty nm|town|town nm|locality|suburb|line1|line2|line3|line|house number|apartment|apt suite")
         .fields("street|street address|street name|address line|address line one|address line two|address line three|addr line|address ln|addr ln|adr line|adr ln|address1|address2|address3|addr1|addr2|addr3|po box|post office box|\
-            home city|work city|business city|office city|other city|postal city|ship city|bill city|cust city|place of birth|city of birth|town of birth|birthplace|birth location|stras|address full|extended address")
+            home city|work city|business city|office city|other city|postal city|admin area2|ship city|bill city|cust city|place of birth|city of birth|town of birth|birthplace|birth location|stras|address full|extended address")
         .examples(&["street: «12 St. John Road, Flat 3»", "city: Paris"]),
     LOCATION.check(plausible::street).fields("address|addresses|addr|adr").examples(&["Address: «12 Mill Lane, Leeds»", "address: 0x7ffe12"]),
+    LOCATION.check(|value| plausible::street(value) && (value.contains(',') || plausible::has_digit(value))).fields("where do you live")
+        .examples(&["id;Where do you live?\n1;«Rose Cottage, Hull»\n"]),
     // These may as well have a country, a building's name or a person.
     LOCATION.check(postal::has_house)
         .fields("residence|lives at|living at|resides at|residing at|deliver to|delivered to|ship to|shipped to|bill to|sold to")

@@ -63,7 +63,7 @@ impl Remembered {
         detector.data_type(&index.type_names[value.data_type])
     }
 
-    fn is_name_in_cell(&self, word: &str) -> bool {
+    pub(super) fn is_name_in_cell(&self, word: &str) -> bool {
         self.marked(word).is_some_and(|cell| self.read().is_person(cell.loose)) && !is_stand_in(word)
     }
 

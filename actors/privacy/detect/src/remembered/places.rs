@@ -47,6 +47,8 @@ fn town_in_line(
     is_place: impl Fn(&Range<usize>) -> bool,
 ) -> Vec<Range<usize>> {
     let line = text[after.clone()].lines().next().unwrap_or_default();
+    // The first word of the next sentence has a capital anyway.
+    let line = line.split(". ").next().filter(|first| first.ends_with(char::is_lowercase)).unwrap_or(line);
     let begins_place = |(at, first): &(usize, char)| {
         first.is_alphanumeric() && !first.is_lowercase() && line[..*at].ends_with([' ', '('])
     };

@@ -11,8 +11,17 @@ use super::{
 const COMMAND_BYTES: usize = 200;
 const NAME_BYTES: usize = 48;
 /// Programs that take a password right after `-p`. With a space they ask for it.
-const MYSQL: [&str; 7] =
-    ["mysql", "mysqldump", "mysqladmin", "mysqlimport", "mysqlsh", "mariadb", "mariadb-dump"];
+const MYSQL: [&str; 9] = [
+    "mysql",
+    "mysqlcheck",
+    "mysqlshow",
+    "mysqldump",
+    "mysqladmin",
+    "mysqlimport",
+    "mysqlsh",
+    "mariadb",
+    "mariadb-dump",
+];
 
 /// Returns the programs and subcommands whose short option takes a password.
 fn programs(option: u8) -> &'static [&'static str] {

@@ -1,0 +1,54 @@
+//! Finds the values that are attached to other letters or words: a password after `-p`, a surname in `ann.brown`.
+
+use std::ops::Range;
+
+use aesp_fingerprint::next_part;
+use aesp_values::everyday;
+
+use super::{PERSON, Remembered};
+use crate::{Error, error::Budget};
+
+/// How much of a word beside a sign is read.
+const WORD_BYTES: usize = 24;
+
+impl Remembered {
+    /// Reports the values that follow a short option without a space.
+    pub(super) fn find_after_options(
+        &self,
+        text: &str,
+        budget: &Budget,
+        found: &mut impl FnMut(Range<usize>, &str),
+    ) -> Result<(), Error> {
+        for dash in memchr::memchr_iter(b'-', text.as_bytes()) {
+            let is_option = text[dash + 1..].starts_with(['p', 'P', 'w', 'a'])
+                && !text[..dash].ends_with(|last: char| last.is_alphanumeric() || last == '-');
+            if !is_option {
+                continue;
+            }
+            let index = self.read();
+            if let Some(first) = next_part(text, dash + "-p".len())
+                && let Some((range, value)) = self.longest(&index, text, first, budget)?
+            {
+                found(range, &index.type_names[value.data_type]);
+            }
+        }
+        Ok(())
+    }
+
+    /// Reports a hidden given name and a surname that is remembered as a cell, where a login or a file's name joins them.
+    pub(super) fn find_logins(&self, text: &str, found: &mut impl FnMut(Range<usize>, &str)) {
+        let is_outside = |sign: char| !sign.is_alphabetic();
+        for sign in memchr::memchr3_iter(b'.', b'_', b'-', text.as_bytes()) {
+            let before = &text[text.ceil_char_boundary(sign.saturating_sub(WORD_BYTES))..sign];
+            let after = &text[sign + 1..text.floor_char_boundary(sign + 1 + WORD_BYTES)];
+            let given = before.rsplit(is_outside).next().unwrap_or_default();
+            let surname = after.split(is_outside).next().unwrap_or_default();
+            // Programs join everyday words too: `max_price`.
+            let is_given = || everyday::is_distinctive(given) && self.is_hidden_name(given);
+            if !surname.is_empty() && is_given() && self.is_name_in_cell(surname) {
+                found(sign - given.len()..sign, PERSON);
+                found(sign + 1..sign + 1 + surname.len(), PERSON);
+            }
+        }
+    }
+}
