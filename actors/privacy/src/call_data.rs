@@ -162,7 +162,7 @@ impl CallData {
         if !self.named.contains(&subject) {
             self.named.push(subject);
         }
-        self.look_up = LookUp::default();
+        self.look_up = LookUp { aliases: std::mem::take(&mut self.look_up.aliases), ..LookUp::default() };
         self.received.insert((subject, Direction::Arguments, form));
         Ok(())
     }

@@ -1,17 +1,23 @@
-//! Whom a call's arguments ask about. The answer to `get_customer(email)` concerns that customer, also if it has no identifier. Pure.
+//! Whom a call's arguments ask about. The answer to `get_customer(email)` concerns that customer, also if it has no identifier.
+//! They also say what the columns are that a query renames. Pure.
 
 mod condition;
 
 use std::{
     collections::{BTreeMap, BTreeSet, HashMap},
-    sync::Arc,
+    sync::{Arc, LazyLock},
 };
 
 use aesp_detect::{Detector, Finding, as_scanned, with_covered};
 use aesp_proto::PrincipalId;
+use regex::bytes::Regex;
 use serde::{Deserialize, Serialize};
+use serde_json::Value;
 
 use crate::{CallData, Restored, pseudonym};
+
+static QUERY: LazyLock<Regex> =
+    LazyLock::new(|| Regex::new("(?i-u)select|returning").expect("the pattern is valid"));
 
 /// The one person whom a call's arguments identify. The default is nobody.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -23,13 +29,23 @@ pub struct LookUp {
     pub(crate) types: BTreeSet<String>,
     /// Whether the answer came in chunks. No chunk shows whether the whole is about one person.
     pub is_streamed: bool,
+    /// The sensitive columns that a query in the arguments renames, by their new names.
+    #[serde(skip_serializing_if = "BTreeMap::is_empty")]
+    pub(crate) aliases: BTreeMap<String, String>,
 }
 
 impl LookUp {
     /// Returns the detector for the call's answer.
     #[must_use]
     pub fn detector(&self, usual: &Arc<Detector>) -> Arc<Detector> {
-        if self.subjects.is_empty() { Arc::clone(usual) } else { usual.for_look_up() }
+        let detector = self.with_aliases(usual);
+        if self.subjects.is_empty() { detector } else { detector.for_look_up() }
+    }
+
+    /// Returns the detector for a part of the answer.
+    #[must_use]
+    pub fn with_aliases(&self, usual: &Arc<Detector>) -> Arc<Detector> {
+        if self.aliases.is_empty() { Arc::clone(usual) } else { usual.with_aliases(&self.aliases) }
     }
 }
 
@@ -37,6 +53,18 @@ impl CallData {
     /// Notes whom the arguments with these findings identify, in clear or by a token that is put back.
     pub fn note_look_up(&mut self, json: &[u8], findings: &[Finding], restored: &HashMap<String, Restored>) {
         self.look_up = self.looked_up(as_scanned(json, findings), findings, restored).unwrap_or_default();
+        if QUERY.is_match(json) {
+            self.note_aliases(&serde_json::from_slice(json).unwrap_or_default());
+        }
+    }
+
+    fn note_aliases(&mut self, argument: &Value) {
+        match argument {
+            Value::String(query) => self.look_up.aliases.extend(self.detector.aliases_in(query)),
+            Value::Array(items) => items.iter().for_each(|item| self.note_aliases(item)),
+            Value::Object(members) => members.values().for_each(|member| self.note_aliases(member)),
+            _ => {}
+        }
     }
 
     /// Returns nothing if the identifiers may be of several people, or of somebody in a role such as a manager's.
@@ -73,6 +101,6 @@ impl CallData {
             subjects.extend(record);
         }
         let types = by_type.into_keys().collect();
-        Some(LookUp { subjects: Vec::from_iter(subjects), types, is_streamed: false })
+        Some(LookUp { subjects: Vec::from_iter(subjects), types, ..LookUp::default() })
     }
 }

@@ -157,7 +157,7 @@ impl Running<'_> {
                 let mut known = self.calls.privacy().names(rules, contract.name(), &all).await?;
                 known.extend_from_slice(&protection.data.known);
                 none.insert(StreamScanner::new(
-                    Arc::clone(&protection.data.detector),
+                    protection.data.look_up.with_aliases(&protection.data.detector),
                     contract.chunk().cloned(),
                     known,
                 ))

@@ -1,5 +1,6 @@
 //! Determines what a member's name, a key in text or a column's heading says about its value.
 
+mod aliases;
 mod copies;
 mod counts;
 pub(crate) mod damaged;
@@ -8,7 +9,7 @@ mod normalised;
 mod stems;
 pub mod trie;
 
-use std::sync::Arc;
+use std::{collections::BTreeMap, sync::Arc};
 
 use aesp_decode::{expressions::columns_in, folding::may_fold, words::run_start};
 use aesp_records::Vocabulary;
@@ -204,9 +205,11 @@ struct Ending<'d, 'k> {
 /// The words that keys are read by.
 #[derive(Clone)]
 pub struct Keys {
-    trie: Trie,
+    trie: Arc<Trie>,
     /// By the trie's numbers.
-    fields: Vec<Field>,
+    fields: Arc<Vec<Field>>,
+    /// The columns that a query has renamed, by their new names in lower case.
+    aliases: BTreeMap<String, String>,
 }
 
 /// Returns whether a word of a key in snake, kebab or camel case begins at an offset.
@@ -262,7 +265,7 @@ fn with_nummer_spelled(key: &[u8]) -> Option<Vec<u8>> {
 
 impl Default for Keys {
     fn default() -> Self {
-        Self { trie: Trie::default(), fields: vec![Field::default()] }
+        Self { trie: Arc::default(), fields: Arc::new(vec![Field::default()]), aliases: BTreeMap::new() }
     }
 }
 
@@ -276,17 +279,21 @@ impl Keys {
     /// Returns the field of a name, which is added if it is new.
     pub fn field(&mut self, name: &str) -> &mut Field {
         let spelled = with_number_spelled(name.as_bytes());
-        let number =
-            self.trie.entry(Normalised::new(spelled.as_deref().unwrap_or(name.as_bytes())).as_bytes());
+        let name = Normalised::new(spelled.as_deref().unwrap_or(name.as_bytes()));
+        let number = Arc::make_mut(&mut self.trie).entry(name.as_bytes());
+        let fields = Arc::make_mut(&mut self.fields);
         if *number == 0 {
-            *number = u16::try_from(self.fields.len()).expect("the tables and a tenant's fields are bounded");
-            self.fields.push(Field::default());
+            *number = u16::try_from(fields.len()).expect("the tables and a tenant's fields are bounded");
+            fields.push(Field::default());
         }
-        &mut self.fields[usize::from(*number)]
+        &mut fields[usize::from(*number)]
     }
 
     /// Returns the meaning of a key, or of the column in an expression of SQL.
     pub fn read(&self, key: &[u8]) -> Key<'_> {
+        if let Some(renamed) = self.read_alias(key) {
+            return renamed;
+        }
         let columns = columns_in(key);
         let field = columns.iter().map(|column| self.read_name(column.as_bytes())).find(Key::is_field);
         field.unwrap_or_else(|| self.read_name(key))

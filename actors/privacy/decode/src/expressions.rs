@@ -2,7 +2,7 @@
 
 use aesp_records::{SQL_TYPES, is_among, is_cast};
 
-const MAX_BYTES: usize = 256;
+pub(crate) const MAX_BYTES: usize = 256;
 /// Functions whose result shows their argument.
 #[rustfmt::skip]
 const FUNCTIONS: [&str; 42] = [
@@ -10,6 +10,8 @@ const FUNCTIONS: [&str; 42] = [
     "ltrim", "rtrim", "btrim", "substr", "substring", "left", "right", "lpad", "rpad", "replace", "concat", "concat_ws", "printf", "format",
     "quote", "min", "max", "any_value", "group_concat", "string_agg", "array_agg", "listagg", "date", "strftime", "to_char", "date_format", "distinct",
 ];
+
+const CONDITIONS: [&str; 8] = ["case", "if", "iif", "is", "like", "in", "between", "over"];
 
 /// Returns the names in an expression that shows their values, in order. Any other heading has none.
 #[must_use]
@@ -21,7 +23,28 @@ pub fn columns_in(heading: &[u8]) -> Vec<&str> {
     str::from_utf8(heading).ok().filter(|text| is_expression(text)).map(names).unwrap_or_default()
 }
 
-fn is_in_name(sign: char) -> bool {
+/// Returns the names whose values an expression of a query shows. A condition or a calculation shows none.
+pub(crate) fn shown_columns(expression: &str) -> Vec<&str> {
+    let code = || expression.split(['\'', '"', '`']).step_by(2);
+    let is_in_path = |sign: char| is_in_name(sign) || sign == '.';
+    let is_column = code().all(|code| code.chars().all(is_in_path));
+    let is_joined = code().any(|code| code.contains("||") || code.contains('+')) && expression.contains('\'');
+    let is_condition = code().any(|code| {
+        code.contains(['=', '<', '>', '-', '*', '/'])
+            || code.split(|sign| !is_in_name(sign)).any(|word| is_among(&CONDITIONS, word))
+    });
+    if let Some((_, name)) = expression.strip_suffix(']').and_then(|rest| rest.rsplit_once('[')) {
+        vec![name]
+    } else if !is_condition
+        && (is_column || is_joined || expression.contains("||") || is_expression(expression))
+    {
+        names(expression)
+    } else {
+        Vec::new()
+    }
+}
+
+pub(crate) fn is_in_name(sign: char) -> bool {
     sign.is_alphanumeric() || sign == '_'
 }
 

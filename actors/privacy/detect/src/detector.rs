@@ -1,6 +1,7 @@
 //! The compiled types, and the scans of a whole document or text.
 
 use std::{
+    collections::BTreeMap,
     fmt,
     sync::{Arc, LazyLock, OnceLock},
 };
@@ -191,6 +192,19 @@ impl Detector {
     #[must_use]
     pub fn for_look_up(&self) -> Arc<Self> {
         Arc::new(Self { is_look_up: true, ..self.clone() })
+    }
+
+    /// Returns the sensitive columns that a query of SQL renames, by their new names.
+    #[must_use]
+    pub fn aliases_in(&self, query: &str) -> BTreeMap<String, String> {
+        self.keys.aliases_in(query)
+    }
+
+    /// Returns a detector for the answer to a query with these aliases.
+    #[must_use]
+    pub fn with_aliases(&self, aliases: &BTreeMap<String, String>) -> Arc<Self> {
+        let keys = Arc::new(self.keys.with_aliases(aliases.clone()));
+        Arc::new(Self { keys, ..self.clone() })
     }
 
     /// Returns the built-in types, then the tenant's.

@@ -7,7 +7,7 @@ use std::{fs, path::Path};
 use aesp_bridge::{BridgeOptions, McpCommand, Upstream};
 use aesp_tests::{World, command::json_of, peers, soon, until};
 use anyhow::ensure;
-use futures::future::{join_all, join3};
+use futures::future::{join_all, join4};
 use serde_json::{Value, json};
 use tokio::process::Command;
 
@@ -135,6 +135,12 @@ async fn files_in_one_result_are_masked(world: &World, folder: &Path) {
     assert_eq!(results, [files.join("\n---\n")]);
 }
 
+async fn a_renamed_column_is_masked_in_a_first_query(world: &World) {
+    let query = "SELECT s.last_name AS worker, count(ssn) AS n FROM staff s GROUP BY 1";
+    let results = call_as(world, "renaming", json!([["read_query", { "query": query }]])).await;
+    assert_eq!(results, ["[{'worker': '█', 'n': 0}, {'worker': '█', 'n': 1}]"]);
+}
+
 async fn history_and_queries_are_masked(world: &World, folder: &Path) {
     let calls = json!([
         ["read_query", { "query": "SELECT * FROM staff" }],
@@ -151,7 +157,7 @@ async fn history_and_queries_are_masked(world: &World, folder: &Path) {
         "[{'id': 1, 'first_name': '█', 'last_name': '█', 'ssn': '█', 'shift': 'early'}, \
          {'id': 2, 'first_name': '█', 'last_name': '█', 'ssn': None, 'shift': 'late'}]"
     );
-    assert_eq!(aliased, "[{'who': '█ █'}, {'who': '█ █'}]");
+    assert_eq!(aliased, "[{'who': '█'}, {'who': '█'}]");
     assert!(schema.contains("'name': 'last_name', 'type': 'TEXT'") && !schema.contains('█'), "{schema}");
 
     // The hunk has no header, and git repeats an earlier row after its numbers.
@@ -194,7 +200,8 @@ async fn customers_and_secrets_in_any_file_are_masked_and_all_else_arrives_intac
     world.acme.role("reader", &resources.each_ref().map(String::as_str)).await.unwrap();
     Officer::of(&world.host, &world.acme).await.run("privacy enable --preset gdpr").await;
 
-    join3(
+    join4(
+        Box::pin(a_renamed_column_is_masked_in_a_first_query(&world)),
         Box::pin(each_file_is_masked(&world, &folder)),
         Box::pin(files_in_one_result_are_masked(&world, &folder)),
         Box::pin(history_and_queries_are_masked(&world, &folder)),

@@ -29,6 +29,10 @@ impl<'d> Evidence<'d> {
             return key;
         }
         let name = Self::key_text(&self.labels, scope, leaf);
+        // A result may describe its columns, each with a `name`.
+        if name == "name" && self.detector.keys.is_alias(name) && is_column_name(leaf.text) {
+            return Key { rules: &[], weak: key.rules.first().map(|rule| &**rule), ..key };
+        }
         // Only a program has anything but values under a key that a tenant lists.
         if key.rules.iter().any(|rule| tenant::is_field(rule))
             && leaf.form() == Form::Data
@@ -62,6 +66,10 @@ impl<'d> Evidence<'d> {
             || captions::is_caption(&self.detector.keys, key, name, leaf.text, leaf.form());
         if is_about_field { Key { rules: &[], weak: None, ..key } } else { key }
     }
+}
+
+fn is_column_name(value: &str) -> bool {
+    value.bytes().all(|byte| byte.is_ascii_lowercase() || byte == b'_')
 }
 
 fn is_quoted(value: &Leaf<'_>) -> bool {

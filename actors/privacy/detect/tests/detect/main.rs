@@ -57,6 +57,7 @@ mod projects;
 mod records;
 mod remainder;
 mod remembered;
+mod renamed;
 mod rendering;
 mod rules;
 mod sensitive_outputs;

@@ -1,0 +1,70 @@
+//! Reads a column that a query has renamed as the column itself.
+
+use std::collections::BTreeMap;
+
+use aesp_decode::aliases::aliases_in;
+
+use super::{Key, Keys, Role};
+use crate::rule::is_among;
+
+/// Through how many subqueries a column is followed.
+const MAX_RENAMINGS: usize = 4;
+/// The members around a result's rows. With a column's type they would be masked themselves.
+#[rustfmt::skip]
+const ENVELOPE: [&str; 14] = [
+    "type", "text", "content", "structuredcontent", "resource", "uri", "mimetype", "blob", "result", "results", "data", "rows", "columns", "fields",
+];
+
+impl Keys {
+    /// Returns the sensitive columns that a query gives a name that says less, by that name in lower case.
+    #[must_use]
+    pub fn aliases_in(&self, query: &str) -> BTreeMap<String, String> {
+        let aliases = aliases_in(query);
+        let mut found = BTreeMap::<String, String>::new();
+        for alias in (0..MAX_RENAMINGS).flat_map(|_| &aliases) {
+            let name = alias.name.to_lowercase();
+            let column = alias.columns.iter().find_map(|column| {
+                let own = || self.hides(&name, column).then(|| (*column).to_owned());
+                found.get(&column.to_lowercase()).cloned().or_else(own)
+            });
+            if let Some(column) = column
+                && !is_among(&ENVELOPE, &name)
+            {
+                found.entry(name).or_insert(column);
+            }
+        }
+        found
+    }
+
+    /// Returns whether a column has a type that its alias doesn't give.
+    fn hides(&self, alias: &str, column: &str) -> bool {
+        let column = self.read(column.as_bytes());
+        let alias = self.read(alias.as_bytes());
+        let Some(rule) = column.rules.first() else { return false };
+        let has_type = alias.rules.first().is_some_and(|own| own.data_type == rule.data_type);
+        column.role != Role::Person && (!has_type || alias.role == Role::Person)
+    }
+
+    /// Returns the keys for the answer to a query, with what [`Keys::aliases_in`] has found in it.
+    #[must_use]
+    pub fn with_aliases(&self, aliases: BTreeMap<String, String>) -> Self {
+        Self { aliases, ..self.clone() }
+    }
+
+    /// Returns whether a key has its meaning from a query.
+    #[must_use]
+    pub fn is_alias(&self, key: &str) -> bool {
+        self.read_alias(key.as_bytes()).is_some()
+    }
+
+    #[inline]
+    pub(super) fn read_alias(&self, key: &[u8]) -> Option<Key<'_>> {
+        if self.aliases.is_empty() {
+            return None;
+        }
+        let column = self.aliases.get(&str::from_utf8(key).ok()?.to_lowercase())?;
+        let column = self.read_name(column.as_bytes());
+        let is_third_party = column.is_third_party || self.read_name(key).is_third_party;
+        Some(Key { is_third_party, ..column })
+    }
+}

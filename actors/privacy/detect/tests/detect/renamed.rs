@@ -1,0 +1,64 @@
+//! A column that a query renames keeps its type.
+
+use aesp_detect::{Detector, Hints};
+
+use crate::marked::{check_marked, mask_with};
+
+fn aliases(query: &str) -> Vec<String> {
+    let aliases = Detector::builtin().aliases_in(query);
+    aliases.into_iter().map(|(alias, column)| format!("{alias}={column}")).collect()
+}
+
+#[test]
+fn an_alias_is_found_however_it_is_written() {
+    for item in [
+        "last_name AS who",
+        "c.last_name who",
+        "DISTINCT \"c\".\"last_name\" as \"Who\"",
+        "c.[last_name] [who]",
+        "`last_name` `who`",
+        "last_name 'who'",
+        "id, -- the id, from c\n last_name /* a, b */ AS who",
+        "upper(trim(last_name)) AS who",
+        "CAST(last_name AS text) AS who",
+        "last_name::text AS who",
+        "last_name || ', ' || first_name AS who",
+        "last_name + ' ' + first_name AS who",
+        "group_concat(last_name, ', ') who",
+        "(SELECT m.last_name FROM c m WHERE m.id = c.boss) AS who",
+    ] {
+        assert_eq!(aliases(&format!("SELECT {item}, sum(total) spent FROM c")), ["who=last_name"], "{item}");
+    }
+    assert_eq!(aliases("select n as m from (select dob as n from c)"), ["m=dob", "n=dob"]);
+    assert_eq!(aliases("DELETE FROM c RETURNING password AS p;"), ["p=password"]);
+}
+
+#[test]
+fn what_shows_no_sensitive_value_is_no_alias() {
+    for query in [
+        "SELECT count(DISTINCT phone) AS n, length(password) AS l FROM c",
+        "SELECT phone IS NULL AS missing, dob < '2000' AS adult, iif(last_name = 'x', 'Yes', 'No') AS known FROM c",
+        "SELECT max(dob) - min(dob) AS spread FROM c",
+        "SELECT p.name AS product, last_name, c.dob, last_name AS surname FROM c",
+        "SELECT 'last_name AS who' AS label FROM last_name who",
+        "SELECT last_name AS text, dob AS type FROM c",
+        "Please select the phone number, and the password field",
+    ] {
+        assert_eq!(aliases(query), [""; 0], "{query}");
+    }
+}
+
+#[test]
+fn the_answer_is_judged_by_the_columns_own_names() {
+    let builtin = Detector::builtin();
+    let query = "SELECT last_name AS customer, surname AS name, password AS label, dob AS d FROM c";
+    let detector = builtin.with_aliases(&builtin.aliases_in(query));
+    check_marked(
+        &[
+            r#""[{'customer': '«PERSON Halvorsen»', 'label': '«PASSWORD sunshine»', 'spent': 94607}]""#,
+            r#""customer|d\n«PERSON Halvorsen»|«DATE_OF_BIRTH 1981-01-02»\n""#,
+            r#"{"rows":[{"name":"«PERSON Halvorsen»"}],"fields":[{"name":"name"},{"name":"id"}]}"#,
+        ],
+        |json| mask_with(&detector, json, &Hints::default()),
+    );
+}
