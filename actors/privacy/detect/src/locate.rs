@@ -19,7 +19,7 @@ use crate::{
     key_position::{is_in_identifier, is_in_key},
     lexicon::Lexicon,
     margins, plain_spelling,
-    remembered::{self, columns::Columns},
+    remembered::{self, coincidences, columns::Columns},
     rule_names,
     spellings::unfold,
 };
@@ -180,6 +180,8 @@ impl<'d> Locate<'d> {
         if let Some(earlier) = earlier
             && earlier.count() > 0
         {
+            // Before they show rows to be people's, and after lists have been read.
+            coincidences::drop_from(leaf.text, &mut self.scratch);
             for find in [
                 Remembered::find_by_shape,
                 Remembered::find_by_line,
@@ -191,6 +193,7 @@ impl<'d> Locate<'d> {
                 self.scratch.extend(find(earlier, self.detector, leaf.text, &self.scratch));
                 self.scratch.sort_by_key(|hit| hit.start);
             }
+            coincidences::drop_from(leaf.text, &mut self.scratch);
         }
         if !self.scratch.is_empty() && !self.main.evidence.layout.passages.is_empty() {
             self.scratch.extend(hunks::cut_cells(leaf.text, &self.scratch));

@@ -4,6 +4,7 @@
 
 mod attached;
 mod cells;
+pub(crate) mod coincidences;
 pub(crate) mod columns;
 mod file_names;
 mod lines;

@@ -314,4 +314,30 @@ async fn a_postcode_stays_hidden_without_its_space_and_a_town_takes_no_verb_alon
     let seen =
         answer(&fixture, &values, &json!("Garside called. Reading about LS62QT"), Action::Redact).await;
     assert_eq!(seen, "[PERSON] called. Reading about [LOCATION]");
+    let seen = answer(&fixture, &values, &json!("Garside, Apt. 4, Reading"), Action::Redact).await;
+    assert_eq!(seen, "[PERSON], Apt. 4, [LOCATION]");
+}
+
+#[tokio::test]
+async fn a_value_that_a_text_has_by_chance_stays() {
+    let fixture = Fixture::new().await;
+    let values = HiddenValues::default();
+    let people = "last_name,dob,address\nBrown,2024-01-03,\"3, rue Victor Hugo\"\nGreen,,\"Via Roma, 12\"\nWhite,,\nPrice,,\nDay,,\n";
+    answer(&fixture, &values, &json!(people), Action::Redact).await;
+    for text in [
+        "sku,color,price\nA1,Brown,3\nA2,Green,4\nA3,White,5\n",
+        "Day,Price,Volume\n1,3.5,100\n2,3.6,200\n",
+        "import enum\n\nclass Tone(enum.Enum):\n    A = \"Green\"\n    B = \"White\"\n    C = \"Brown\"\n",
+        "day,sales\n2024-01-02,5\n2024-01-03,6\n2024-01-04,7\n",
+        "2024-01-03T10:00:01Z started",
+    ] {
+        assert_eq!(answer(&fixture, &values, &json!(text), Action::Redact).await, text);
+    }
+    for (text, masked) in [
+        ("who,orders\nBrown,3\nGreen,4\nWhite,5\n", "who,orders\n[PERSON],3\n[PERSON],4\n[PERSON],5\n"),
+        ("since 2024-01-03T05:00:00Z", "since [DATE_OF_BIRTH]T05:00:00Z"),
+        ("7,a@example.org,12\n8,b@example.org,3\n", "7,[EMAIL_ADDRESS],12\n8,[EMAIL_ADDRESS],3\n"),
+    ] {
+        assert_eq!(answer(&fixture, &values, &json!(text), Action::Redact).await, masked);
+    }
 }

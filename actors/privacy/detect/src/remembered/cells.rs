@@ -23,6 +23,8 @@ use crate::{
 /// Precedes a cell in its fingerprint, so that no other search finds it. Stored fingerprints depend on it.
 const MARK: &str = "aespcell ";
 const MAX_BYTES: usize = 128;
+/// A house number that a comma sets off equals too many counts.
+const MAX_HOUSE_BYTES: usize = 3;
 /// What stands between the two halves of a name.
 const GAPS: [&str; 4] = [", ", ",", " ", "_"];
 /// So many cells show a column's type, as the lines of context in a diff do.
@@ -47,7 +49,9 @@ impl Remembered {
     /// Returns the fingerprints of a finding's column, and of those parts of a name or an address that are remembered as cells.
     #[must_use]
     pub fn further_fingerprints(&self, finding: &Finding) -> Vec<Fingerprint> {
-        let cells = parts::of(finding).filter(|part| !parts::is_sought_alone(finding, part));
+        let is_house_number = |part: &str| part.len() <= MAX_HOUSE_BYTES && plausible::has_digit(part);
+        let cells = parts::of(finding)
+            .filter(|part| !parts::is_sought_alone(finding, part) && !is_house_number(part));
         let column = finding.column.as_deref().and_then(|name| self.fingerprint(name));
         cells.filter_map(|cell| self.marked(cell)).chain(column).collect()
     }

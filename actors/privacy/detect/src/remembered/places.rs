@@ -47,10 +47,12 @@ fn town_in_line(
     is_place: impl Fn(&Range<usize>) -> bool,
 ) -> Vec<Range<usize>> {
     let line = text[after.clone()].lines().next().unwrap_or_default();
-    // The first word of the next sentence has a capital anyway.
-    let line = line.split(". ").next().filter(|first| first.ends_with(char::is_lowercase)).unwrap_or(line);
     let begins_place = |(at, first): &(usize, char)| {
-        first.is_alphanumeric() && !first.is_lowercase() && line[..*at].ends_with([' ', '('])
+        let before = &line[..*at];
+        // The first word of a sentence has a capital anyway.
+        let begins_sentence = first.is_alphabetic()
+            && before.strip_suffix(". ").is_some_and(|word| word.ends_with(char::is_lowercase));
+        first.is_alphanumeric() && !first.is_lowercase() && before.ends_with([' ', '(']) && !begins_sentence
     };
     let starts = line.char_indices().filter(begins_place).map(|(at, _)| after.start + at);
     let mut runs =
