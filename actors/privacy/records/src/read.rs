@@ -5,6 +5,7 @@
 
 mod excerpt;
 mod files;
+mod listed_lines;
 mod outer_data;
 mod passages;
 mod secret_data;
@@ -217,6 +218,7 @@ fn read_plain<'t>(input: Input<'t, '_>, named: Option<Syntax>, depth: usize, rec
     multipart::fields(input, records);
     php::read(input, records);
     config::new_values(input, records);
+    listed_lines::read(input, depth, records);
     let syntax = named.unwrap_or_else(|| Syntax::of(&input.text[input.start..]));
     wrappers::read(input, syntax != Syntax::Data, records);
     match syntax {

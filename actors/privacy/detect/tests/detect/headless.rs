@@ -100,3 +100,22 @@ fn a_town_of_two_words_does_not_take_the_place_of_the_names() {
          3,«PERSON Tegan»,«PERSON Cole»,«PERSON Hemel Hempstead»,«EMAIL_ADDRESS z3@post.example»\n",
     ]);
 }
+
+#[test]
+fn a_quoted_cell_of_several_lines_stays_in_its_row() {
+    let row = |name: &str, note: &str, day: u8| {
+        format!(
+            "{day},«PERSON {name}»,«EMAIL_ADDRESS c{day}@example.org»,{note},«DATE_OF_BIRTH 1981-01-0{day}»\n"
+        )
+    };
+    for (first, second) in
+        [("\"rang\ntwice\"", "none"), ("none", "\"rang\r\n\r\ntwice\""), ("5\" pipe", "3\" pipe")]
+    {
+        check_texts(&[&[
+            row("Wenna Polglase", first, 1),
+            row("Jory Trevail", second, 2),
+            row("Tegen Carlyon", "none", 3),
+        ]
+        .concat()]);
+    }
+}

@@ -75,3 +75,16 @@ fn the_heading_of_a_padded_table_is_masked_like_the_rows_below() {
         )]);
     }
 }
+
+#[test]
+fn a_notebooks_table_is_read_in_a_diff_and_an_excerpt() {
+    let lines = [
+        r#"     "text/plain": ["#,
+        r#"      "   first_name  last_name         dob\n","#,
+        r#"      "0       «PERSON Wenna»   «PERSON Polglase»  «DATE_OF_BIRTH 1981-01-02»\n","#,
+        r#"      "1        «PERSON Jory»    «PERSON Trevail»  «DATE_OF_BIRTH 1975-03-04»""#,
+        "     ]",
+    ];
+    let added = lines.map(|line| format!("+{line}\n")).concat();
+    check_texts(&[&lines.join("\n"), &format!("--- a/n.ipynb\n+++ b/n.ipynb\n@@ -9,0 +10,5 @@\n{added}")]);
+}

@@ -107,3 +107,17 @@ fn an_ordinal_is_a_part_of_its_date() {
         "<dl><dt>Date of birth</dt><dd>«DATE_OF_BIRTH March 1<sup>st</sup>, 1980»</dd></dl>",
     ]);
 }
+
+#[test]
+fn a_cell_that_overflows_its_column_pushes_the_others() {
+    let row = |name: &str, day: u8| {
+        let padding = " ".repeat(20_usize.saturating_sub(name.len()));
+        format!(
+            "«PERSON {name}»{padding} «DATE_OF_BIRTH 1981-03-0{day}»   «EMAIL_ADDRESS c{day}@example.org»\n"
+        )
+    };
+    for long in ["Tom Featherstonehaugh-Smythe", "Tom Featherstonehaugh Smythe Carlyon"] {
+        let rows = [row("Sarah Pennington", 1), row(long, 2), row("David Nakagawa", 3)].concat();
+        check_texts(&[&format!("Name                 DOB          Email\n{rows}")]);
+    }
+}

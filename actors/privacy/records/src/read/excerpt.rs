@@ -39,6 +39,18 @@ impl Excerpt {
         Self { text, lines }
     }
 
+    /// Copies parts of a text, each as a line.
+    pub(super) fn of_lines(original: &str, spans: &[Range<usize>]) -> Self {
+        let mut text = String::new();
+        let mut lines = Vec::new();
+        for span in spans {
+            lines.push(Line { in_excerpt: text.len(), in_original: span.start, follows_gap: true });
+            text.push_str(&original[span.clone()]);
+            text.push('\n');
+        }
+        Self { text, lines }
+    }
+
     pub(super) fn text(&self) -> &str {
         &self.text
     }

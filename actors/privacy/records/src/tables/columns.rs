@@ -11,6 +11,8 @@ use super::{
 const MAX_TRAILING_SPACES: usize = 2;
 /// How many spaces in a row a value may have there.
 const MAX_INNER_SPACES: usize = 3;
+/// How many words of a cell lie beyond its column at most.
+const MAX_OVERFLOWING_WORDS: usize = 4;
 
 pub(super) struct Columns<'t> {
     /// The whole text.
@@ -113,7 +115,8 @@ impl<'t> Columns<'t> {
     fn place_by(&self, measure: Measure, line: Slice<'t>) -> Placed<'t> {
         let words = measure.words(line);
         let phrases = words::join(&words, Word::touches);
-        let is_complete = phrases.len() == self.headings.len();
+        let phrase_count = phrases.len();
+        let is_complete = phrase_count == self.headings.len();
         let mut placed: Vec<_> = phrases.into_iter().map(Some).collect();
         // A gap inside one cell may make up for an empty one.
         if !is_complete || !self.is_aligned(&placed) {
@@ -122,10 +125,43 @@ impl<'t> Columns<'t> {
                 placed = by_position;
             }
         }
-        let is_aligned = self.is_aligned(&placed);
+        let pushed = if is_complete || self.is_aligned(&placed) || phrase_count < 2 {
+            None
+        } else {
+            self.after_overflow(&words)
+        };
+        let is_aligned = pushed.is_some() || self.is_aligned(&placed);
+        let placed = pushed.unwrap_or(placed);
         let cell = |word: Option<Word>| Cell::plain(word.map_or(line.take(0), |word| word.slice(self.text)));
         let row = Row { span: line.trim().span(), cells: placed.into_iter().map(cell).collect() };
         Placed { row, is_aligned, is_complete }
+    }
+
+    /// Returns the cells of a row in which one that is too long has pushed the others to the right, as with `printf`.
+    fn after_overflow(&self, words: &[Word]) -> Option<Vec<Option<Word>>> {
+        let overflows = |word: &Word| {
+            let next = self.headings.partition_point(|heading| heading.left <= word.left);
+            self.headings.get(next).filter(|heading| word.right >= heading.left).map(|_| next)
+        };
+        let (long, column) = words.iter().enumerate().find_map(|(at, word)| Some((at, overflows(word)?)))?;
+        // The long cell may have further words. Before the last column, no later one shows where it ends.
+        let may_begin_cell = |first: &usize| {
+            column + 1 < self.headings.len()
+                || first + 1 == words.len()
+                || !words[*first].slice(self.text).text.starts_with(char::is_uppercase)
+        };
+        (long + 1..words.len()).take(MAX_OVERFLOWING_WORDS).filter(may_begin_cell).find_map(|first| {
+            let shift = words[first].left.checked_sub(self.headings[column].left)?;
+            let moved = |word: &Word| Word { left: word.left - shift, right: word.right - shift, ..*word };
+            let mut cells = self.by_position(&words[..=long]);
+            let later = self.by_position(&Vec::from_iter(words[first..].iter().map(moved)));
+            cells.last_mut()?.as_mut()?.extend_to(words[first - 1]);
+            cells.extend(later.into_iter().skip(column));
+            let begins_column =
+                |(cell, heading): (&Option<Word>, &Word)| cell.is_some_and(|cell| cell.left == heading.left);
+            (cells.len() == self.headings.len() && cells.iter().zip(&self.headings).all(begins_column))
+                .then_some(cells)
+        })
     }
 
     fn is_aligned(&self, cells: &[Option<Word>]) -> bool {

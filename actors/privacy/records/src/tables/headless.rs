@@ -16,9 +16,12 @@ use super::{
 /// How PostgreSQL shows the row that violates a constraint.
 const FAILING_ROW: &str = "Failing row contains (";
 
+/// How many line breaks the quoted cells of a row hold at most.
+const MAX_BREAKS: usize = 8;
+
 const BOX_LINES: [char; 3] = ['│', '┃', '║'];
 
-/// Lines that follow each other and have the same number of cells.
+/// Rows that follow each other and have the same number of cells.
 #[derive(Debug)]
 pub struct HeadlessTable {
     /// For each row, its cells' bytes in the text, without quotes and padding. There is at least one row.
@@ -58,16 +61,18 @@ pub fn table_around(text: &str, value: Range<usize>, floor: usize) -> Option<Hea
         return html_rows::around(text, &value, floor);
     }
     let separator = Separator::between(before, after)?;
-    let line_start = |end: usize| text[floor..end].rfind(['\r', '\n']).map_or(floor, |at| floor + at + 1);
-    let mut start = line_start(value.start);
-    let mut lines = Lines::new(text, start, Margin::None);
-    let line = lines.next()?;
+    let mut lines = Lines::new(text, line_start(text, floor, value.start), Margin::None);
+    let line = separator.next_row(&mut lines)?;
+    let line = separator.with_earlier_lines(text, floor, line);
+    let mut start = line.start;
     let mut rows = vec![separator.split(text, line)];
     let width = rows[0].len();
     while start > floor {
         let end = floor + text[floor..start].trim_end_matches(['\r', '\n']).len();
-        start = line_start(end);
-        let cells = separator.split(text, Slice::new(text, start..end));
+        let row =
+            separator.with_earlier_lines(text, floor, Slice::new(text, line_start(text, floor, end)..end));
+        start = row.start;
+        let cells = separator.split(text, row);
         if cells.len() != width {
             break;
         }
@@ -75,7 +80,7 @@ pub fn table_around(text: &str, value: Range<usize>, floor: usize) -> Option<Hea
     }
     rows.reverse();
     let mut end = line.end();
-    for line in lines {
+    while let Some(line) = separator.next_row(&mut lines) {
         let cells = separator.split(text, line);
         if cells.len() != width {
             break;
@@ -86,7 +91,59 @@ pub fn table_around(text: &str, value: Range<usize>, floor: usize) -> Option<Hea
     Some(HeadlessTable { rows, end, may_be_prose: before.ends_with(", ") || after.starts_with(", ") })
 }
 
+fn line_start(text: &str, floor: usize, end: usize) -> usize {
+    text[floor..end].rfind(['\r', '\n']).map_or(floor, |at| floor + at + 1)
+}
+
+fn has_odd_quotes(line: &str) -> bool {
+    memchr::memchr_iter(b'"', line.as_bytes()).count() % 2 == 1
+}
+
 impl Separator {
+    /// Returns whether a line ends inside a quoted cell.
+    fn opens_cell(self, line: &str) -> bool {
+        let Self::Delimiter(delimiter) = self else { return false };
+        has_odd_quotes(line)
+            && line.rsplit_once('"').is_some_and(|(before, _)| before.ends_with(char::from(delimiter)))
+    }
+
+    /// Returns whether a line begins inside a quoted cell.
+    fn closes_cell(self, line: &str) -> bool {
+        let Self::Delimiter(delimiter) = self else { return false };
+        let ends_cell = |after: &str| after.is_empty() || after.starts_with(char::from(delimiter));
+        has_odd_quotes(line) && line.split_once('"').is_some_and(|(_, after)| ends_cell(after))
+    }
+
+    /// Takes a line, with the further lines of a quoted cell in it.
+    fn next_row<'t>(self, lines: &mut Lines<'t>) -> Option<Slice<'t>> {
+        let first = lines.next()?;
+        if !self.opens_cell(first.text) {
+            return Some(first);
+        }
+        let mut ahead = lines.clone();
+        let last = ahead.by_ref().take(MAX_BREAKS).find(|line| has_odd_quotes(line.text));
+        let Some(last) = last.filter(|last| self.closes_cell(last.text)) else { return Some(first) };
+        *lines = ahead;
+        Some(Slice::new(lines.text, first.start..last.end()))
+    }
+
+    /// Returns the row that a line ends.
+    fn with_earlier_lines<'t>(self, text: &'t str, floor: usize, last: Slice<'t>) -> Slice<'t> {
+        if !self.closes_cell(last.text) {
+            return last;
+        }
+        let mut start = last.start;
+        for line in
+            text[floor..last.start].split_inclusive(['\r', '\n']).rev().take("\r\n".len() * MAX_BREAKS)
+        {
+            start -= line.len();
+            if has_odd_quotes(line) {
+                return if self.opens_cell(line) { Slice::new(text, start..last.end()) } else { last };
+            }
+        }
+        last
+    }
+
     /// Returns the separator beside a value, from the texts before and after it.
     fn between(before: &str, after: &str) -> Option<Self> {
         // The strings of a list in source code.
