@@ -12,7 +12,7 @@ const NAMES: [(Uses, &str); 18] = [
     (
         Uses::LABEL,
         "name|key|k|label|field|field id|question|variable|parameter|param|attribute|property|setting|column|itemprop|header|loc|\
-         attr|attribute code|question id|question text|question title",
+         attr|attribute code|col|col name|changed field|field changed|changed column|modified field|question id|question text|question title",
     ),
     (
         Uses::KIND,

@@ -3,7 +3,7 @@
 
 use std::{cell::OnceCell, ops::Range, sync::Arc};
 
-use aesp_values::{everyday::is_stand_in, names};
+use aesp_values::{everyday::is_stand_in, named_lines, names};
 use ahash::AHashMap;
 
 use crate::{DataType, remembered::parts};
@@ -78,5 +78,5 @@ fn ends_with_address_word(text: &str) -> bool {
 
 /// Returns whether a word addresses the person whose name follows.
 pub(crate) fn is_address_word(word: &str) -> bool {
-    names::is_title(word) || ["Dear", "Hi", "Hello"].contains(&word)
+    names::is_title(word) || named_lines::is_greeting(word)
 }

@@ -52,6 +52,11 @@ pub fn is_instruction(value: &str) -> bool {
     )
 }
 
+/// Returns whether a value shows a form where digits go: `(999) 999-9999`.
+pub fn is_input_mask(value: &str) -> bool {
+    value.contains("99") && value.bytes().all(|byte| b"9 ()-./+".contains(&byte))
+}
+
 /// Returns whether a value names a column by its number: `col_12`.
 pub fn is_column_number(value: &str) -> bool {
     let word = value.trim_end_matches(|sign: char| sign.is_ascii_digit());
@@ -64,6 +69,21 @@ pub fn is_button(key: &str, value: &str) -> bool {
     next_word(key).is_some_and(|(first, _)| is_among(&["forgot", "show", "hide", "lost"], first))
         && begins_sentence(value)
         && !value.contains(char::is_numeric)
+}
+
+/// Returns whether a value selects an element of a page by an attribute: `input[type=password]`.
+pub fn is_selector(value: &str) -> bool {
+    let attribute =
+        value.strip_prefix("input").unwrap_or(value).strip_prefix('[').filter(|rest| rest.ends_with(']'));
+    let name = attribute.and_then(|attribute| attribute.split_once('=')).map(|(name, _)| name);
+    name.is_some_and(|name| {
+        name.starts_with("data-") || ["type", "name", "id", "autocomplete"].contains(&name)
+    })
+}
+
+/// Returns whether a setting of Ansible says when a password is set.
+pub fn is_update_mode(key: &str, value: &str) -> bool {
+    key == "update_password" && matches!(value, "always" | "on_create")
 }
 
 /// Returns whether a value heads a group of rows: `Berlin office`. More words may have a name among them.

@@ -10,8 +10,8 @@ const MAX_LINE_BYTES: usize = 120;
 /// Fewer common given names in a list are there by chance.
 const MIN_GIVEN_NAMES: usize = 2;
 #[rustfmt::skip]
-const GREETINGS: [&str; 12] = [
-    "Dear ", "Hi ", "Hello ", "Hallo ", "Liebe ", "Lieber ", "Sehr geehrte ", "Sehr geehrter ", "Guten Tag ", "Bonjour ", "Cher ", "Chère ",
+const GREETINGS: [&str; 13] = [
+    "Dear", "Hi", "Hello", "Hey", "Hallo", "Liebe", "Lieber", "Sehr geehrte", "Sehr geehrter", "Guten Tag", "Bonjour", "Cher", "Chère",
 ];
 #[rustfmt::skip]
 const CLOSINGS: [&str; 14] = [
@@ -51,7 +51,7 @@ pub fn names(text: &str) -> Vec<Range<usize>> {
     for whole in text.lines().filter(|line| line.contains(char::is_alphabetic)) {
         let line = margins::content(&whole[..whole.floor_char_boundary(MAX_LINE_BYTES)], true).trim_ascii();
         let item = without_bullet(line);
-        let name = leading_person(item);
+        let name = leading_person(item.trim_start_matches('*')).filter(|name| !has_stand_in(name));
         found.extend(greeted(line).map(span_of));
         if name.is_some() && is_among(&CLOSINGS, above.trim_end_matches([',', '.'])) {
             found.extend(name.map(span_of));
@@ -70,29 +70,55 @@ pub fn names(text: &str) -> Vec<Range<usize>> {
     found
 }
 
-fn without_bullet(line: &str) -> &str {
-    let numbered = || line.trim_start_matches(|sign: char| sign.is_ascii_digit()).strip_prefix(". ");
-    ["- ", "* ", "• "].iter().find_map(|bullet| line.strip_prefix(bullet)).or_else(numbered).unwrap_or(line)
+/// Returns a line without the bullet or the number of a list's item.
+pub fn without_bullet(line: &str) -> &str {
+    let number = line.strip_prefix(['[', '(']).unwrap_or(line);
+    let rest = number.trim_start_matches(|sign: char| sign.is_ascii_digit());
+    let item = if rest.len() < number.len() {
+        rest.strip_prefix(['.', ')', ']'])
+    } else {
+        line.strip_prefix(['-', '*', '•', '◦', '–'])
+    };
+    item.and_then(|item| item.strip_prefix(' ')).unwrap_or(line)
+}
+
+/// Returns a line without the marks of a heading, an item or emphasis that it begins with.
+pub fn without_marks(line: &str) -> &str {
+    line.trim_start_matches(|sign: char| !sign.is_alphabetic() && !"<>{'`/|;,$@!?".contains(sign))
 }
 
 /// Returns the full name that is all of a line, but for a remark.
-fn leading_person(line: &str) -> Option<&str> {
-    let line = line.trim_start_matches('*');
+pub fn leading_person(line: &str) -> Option<&str> {
     if !line.starts_with(char::is_uppercase) {
         return None;
     }
-    let name = line.split(['*', '(', ',', '<', '—', '–']).next()?.split(" - ").next()?.trim_end();
+    let name = line.split(['*', '_', '(', ',', '<', '—', '–']).next()?.split(" - ").next()?.trim_end();
     let is_person = plausible::full_name(name)
         && !places::names_place(name)
         && !things::names_task(name)
-        && !name.split(' ').any(everyday::is_stand_in);
+        && after_greeting(name).is_none();
     is_person.then_some(name)
+}
+
+/// Returns whether a name has a word such as `Customer` or `Office`.
+pub fn has_stand_in(name: &str) -> bool {
+    name.split(' ').any(everyday::is_stand_in)
+}
+
+/// Returns whether a word is one such as `Dear`.
+pub fn is_greeting(word: &str) -> bool {
+    GREETINGS.contains(&word)
+}
+
+/// Returns what follows the greeting that a text begins with.
+fn after_greeting(text: &str) -> Option<&str> {
+    GREETINGS.iter().find_map(|greeting| text.strip_prefix(greeting)?.strip_prefix(' '))
 }
 
 /// Returns the name in a line that is only a greeting, if it has a title or a common given name.
 fn greeted(line: &str) -> Option<&str> {
     let words = line.strip_suffix([',', ':', '!'])?;
-    let addressee = GREETINGS.iter().find_map(|greeting| words.strip_prefix(greeting))?;
+    let addressee = after_greeting(words)?;
     let is_name = addressee.starts_with(char::is_uppercase)
         && plausible::leading_name(addressee) == addressee
         && plausible::name(addressee);

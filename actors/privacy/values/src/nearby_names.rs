@@ -5,9 +5,10 @@ use std::ops::Range;
 use aesp_records::is_particle_in_name;
 
 use crate::{
+    everyday,
     given_names::{self, letters},
     mailbox::Mailbox,
-    margins, places, plausible,
+    margins, named_lines, places, plausible,
 };
 
 /// How far from its address a name stands at most. A signature has a job and a company between them.
@@ -21,10 +22,32 @@ const TRAILS: [&str; 4] = ["(", "|", "\">", "'>"];
 pub fn name_as_label(text: &str, identifier: usize) -> Option<Range<usize>> {
     let label = [": ", " - ", " – "].iter().find_map(|sign| text[..identifier].strip_suffix(sign))?;
     let near = label.ceil_char_boundary(label.len().saturating_sub(MAX_DISTANCE_BYTES));
-    let name = margins::content(label[near..].rsplit('\n').next()?, true).trim_start_matches([' ', '-', '*']);
+    let name = named_lines::without_marks(margins::content(label[near..].rsplit('\n').next()?, true));
     let start = label.len() - name.len();
     let name = name.trim_end_matches('*');
     (is_person(name) && given_names::has_given_name(name)).then_some(start..start + name.len())
+}
+
+/// Returns the words with a name's form that begin an entry of a list, and that an address follows in their line or the next.
+pub fn name_of_entry(text: &str, address: Range<usize>) -> Option<Range<usize>> {
+    Mailbox::of(&text[address.clone()]).filter(|mailbox| !mailbox.is_role())?;
+    let near = text.ceil_char_boundary(address.start.saturating_sub(MAX_DISTANCE_BYTES));
+    let mut lines = text[near..address.start].rsplit('\n');
+    let own = margins::content(lines.next()?, true);
+    let line = if own.is_empty() {
+        let above = lines.next()?;
+        // A job stands below a name.
+        let is_first = lines.next().is_none_or(|line| !line.contains(char::is_alphanumeric));
+        is_first.then(|| margins::content(above, true))?
+    } else {
+        own.trim_end().strip_suffix(['(', '-', '–', '—'])?
+    };
+    let name = named_lines::without_marks(line).trim_end_matches([' ', '*', '\r']);
+    let start = name.as_ptr().addr() - text.as_ptr().addr();
+    let is_name = is_person(name)
+        && named_lines::leading_person(name) == Some(name)
+        && !named_lines::has_stand_in(name);
+    (is_name && !everyday::is_business_phrase(name)).then_some(start..start + name.len())
 }
 
 /// Returns the full names that an address spells, and one that is tied to it, if that has a common given name or a word of the address.

@@ -233,6 +233,24 @@ pub fn addressed_blocks(text: &str) -> Vec<AddressedBlock> {
     blocks
 }
 
+/// Returns the addresses of HTML that have a name for their first line: `<b>Ann Trew</b><br>12 Fore St<br>Truro TR1 2AB`.
+pub fn addressed_blocks_in_html(text: &str) -> Vec<AddressedBlock> {
+    let block = |end: usize| {
+        let line = &text[..end];
+        let line =
+            line.strip_suffix("</b>").or(line.strip_suffix("</strong>")).unwrap_or(line).trim_ascii_end();
+        let near = &line[line.ceil_char_boundary(line.len().saturating_sub(MAX_NAME_BYTES))..];
+        let name = near.rsplit_once('>')?.1.trim_ascii_start();
+        if !plausible::full_name(name) {
+            return None;
+        }
+        let lines = block_below(text, end);
+        is_addressed(name, &Vec::from_iter(lines.iter().map(|line| &text[line.clone()])))
+            .then(|| AddressedBlock { name: line.len() - name.len()..line.len(), lines })
+    };
+    text.match_indices("<br").filter_map(|(end, _)| block(end)).collect()
+}
+
 /// A name that may be a firm's needs both a street and a postcode. A year before a word reads as the latter.
 fn is_addressed(name: &str, lines: &[&str]) -> bool {
     let has_title = name.split(' ').next().is_some_and(names::is_title);

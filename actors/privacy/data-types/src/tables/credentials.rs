@@ -153,14 +153,15 @@ pub(super) static ROWS: &[Row] = &[
     row("HTTP_AUTHORIZATION", "", SECRET).at("cookie:").fields("cookie|cookie header").parts(headers::session_cookies)
         .examples(&["> Cookie: theme=dark; sid=«{a20}»; _ga=GA1.2.{d10}.{d10}", "Set-Cookie: shop=«{a32}»; Path=/; HttpOnly", "Cookie: session=<id>; lang=en"]),
     // Passwords in URLs are found in `addresses`.
-    PASSWORD.check(plausible::password).fields("password|passwd|pswd|passphrase|passcode|password hash|pw hash|pwd hash|pass hash|passwd hash|password digest|security answer|secret answer|\
+    PASSWORD.check(plausible::password).fields("password|passwd|passwrd|pswd|pword|passphrase|passcode|password hash|pw hash|pwd hash|pass hash|passwd hash|password digest|security answer|secret answer|\
             db pass|database pass|smtp pass|mail pass|email pass|user pass|admin pass|root pass|ftp pass|ssh pass|sudo pass|become pass|vault pass|auth pass|login pass|mysql pass|\
             postgres pass|pg pass|redis pass|redis auth|rediscli auth|mongo pass|default pass|key pass|store pass|require pass|db pw|user pw|admin pw|root pw|bind pw|\
             bind credential")
         .examples(&["DB_PASSWORD=«hunter22»", "postgres://app:«s3cr@t»@db.example/app", "password = read_password()", "password: ${PASSWORD}", "password: must be long"]),
-    PASSWORD.check(plausible::password_not_path).fields("pwd").examples(&["Uid=sa;Pwd=«hunter22»;Db=a", "PWD=/home/ada"]),
-    PASSWORD.check(|value| plausible::password_not_count(value) || passphrases::is_hyphenated(value)).fields("pass|pw")
-        .examples(&["pass: «maple-otter-canyon-drift»", "pass: loop-invariant-code-motion", "pass: not-yet-run", "QUEUE_PASS=«Wint3r-Otter»", "pass: 120", "inline_pass: skipped", "tests_pass: run-2"]),
+    PASSWORD.check(plausible::password_not_path).fields("pwd|db pwd|sql pwd|ftp pwd|smtp pwd|mail pwd|ldap pwd|user pwd|admin pwd|root pwd|login pwd")
+        .examples(&["DBPWD=«Wint3r-Otter»", "Uid=sa;Pwd=«hunter22»;Db=a", "PWD=/home/ada"]),
+    PASSWORD.check(|value| plausible::password_not_count(value) || passphrases::is_hyphenated(value)).fields("pass|pw|psw")
+        .examples(&["DB_PSW=«Wint3r-Otter»", "pass: «maple-otter-canyon-drift»", "pass: loop-invariant-code-motion", "pass: not-yet-run", "QUEUE_PASS=«Wint3r-Otter»", "pass: 120", "inline_pass: skipped", "tests_pass: run-2"]),
     PASSWORD.check(|value| value.len() >= 8 && plausible::password(value)).fields("psk|snmp community|wifi key|wpa key|wep key").examples(&["psk=«Wint3r-Otter»", "psk: sha256"]),
     PASSWORD.at("jdbc:oracle:").alone(0.85, r"jdbc:oracle:\w+:\w+/(?<v>[^\s@]{1,128})@").check(plausible::password)
         .examples(&["jdbc:oracle:thin:app/«{a12}»@//db:1521/crm", "jdbc:oracle:thin:@//db:1521/crm"]),

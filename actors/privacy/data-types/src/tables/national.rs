@@ -1,7 +1,7 @@
 //! Identifiers that states issue.
 //! Names were checked against Presidio's entities, and examples against python-stdnum 2.2, where those have the type.
 
-use aesp_values::checksums;
+use aesp_values::{captions, checksums};
 
 use super::{
     IDENTIFIER,
@@ -23,7 +23,7 @@ pub(super) static ROWS: &[Row] = &[
     id("US_SSN", "a US social security number", r"\d{3}[ .-]?\d\d[ .-]?\d{4}").alone(0.85, r"\d{3}-\d\d-\d{4}").check(checksums::us_ssn)
         .context("ssn|social security").fields("ssn|social security|ss number|ss no|soc sec|soc security|social sec").examples(&["«536-90-4399»", "my SSN is «536904399»", "536904399", "666-90-4399", "536-00-4399"]),
     id("US_ITIN", "a US taxpayer identification number", r"9\d\d[ -]?\d\d[ -]?\d{4}").alone(0.8, r"9\d\d-(?:5\d|6[0-5]|7\d|8[0-8]|9[0-24-9])-\d{4}")
-        .named("itin").examples(&["«912-70-1234»", "912-93-1234"]),
+        .check(|value| !captions::is_input_mask(value)).named("itin").examples(&["«912-70-1234»", "912-93-1234", "999-99-9999"]),
     id("US_PASSPORT", "a US passport number", r"[A-Z\d]\d{8}").named("us passport|u.s. passport").examples(&["US passport «A12345678»", "A12345678"]),
     id("US_DRIVER_LICENSE", "a driver's licence number", ANY_NUMBER).check(is_long)
         .named("driver's license|driver’s license|drivers license|driver license|driving license|driver's licence|drivers licence|driver licence|driving licence|dl number|dl no|driver lic|drivers lic")

@@ -1,7 +1,7 @@
 //! Contact, payment, device and health data.
 //! Names were checked against Presidio's entities, where it has the type.
 
-use aesp_values::{checksums, couples, places, plausible, postal};
+use aesp_values::{captions, checksums, couples, places, plausible, postal};
 
 use super::{CARD, CARD_DETAIL, CONTACT, HEALTH, IDENTIFIER, PERSONAL, words::PERSONS};
 use crate::rule::{Row, row};
@@ -46,7 +46,7 @@ pub(super) static ROWS: &[Row] = &[
         .context("phone|phones|telephone|tel|mobile|cell|cellphone|fax|call me|call us|call him|call her|call them|call on|call at|calling|dial|text me|reach me|\
             my number|emergency contact|next of kin|sms|whatsapp|hotline|landline|voicemail|telefon|teléfono|téléphone|telefone|telefono")
         .fields("mobile|cell|tel|fax|pager|landline|msisdn|whatsapp|contact number|contact no|caller id|callback number|telno|telnr|mobileno|\
-            from number|to number|caller number|calling number|called number|dialled number|dialed number|wa id|sms number|mob|ph nbr|ph nr|ph no|ph num|phn num|phn no|phn nbr|phone day|home ph|work ph|cell ph|mobile ph|bus ph")
+            from number|to number|caller number|calling number|called number|dialled number|dialed number|wa id|sms number|mob|ph nbr|ph nr|ph no|ph num|phn num|phn no|phn nbr|phone day|hm phn|wk phn|home phn|work phn|cell phn|hm ph|wk ph|home ph|work ph|cell ph|mobile ph|bus ph")
         .examples(&["Call me on «5550 1234».", "«555 0132» (mobile)", "cell=«4155550132»", "phone bought 2024-01-15", "'phone': None, 'order': 12345678"]),
     PHONE.shape(r"0[1-9]\d{1,4} / \d{2,8}(?:[ -]\d{1,4}){0,3}").check(plausible::phone).context("phone|telephone|tel|mobile|mobil|fax|telefon|telefax")
         .examples(&["Tel. «0171 / 555 01 23»", "Tel.: «0171 / 555 01 23»", "Fax «030 / 123 456 79»", "page 030 / 123 456 79"]),
@@ -95,9 +95,9 @@ pub(super) static ROWS: &[Row] = &[
         .examples(&["phone: 555 0132\narea_code: «415»\n", "area_code: 415"]),
     // The code postal and the codice di avviamento postale, or else a code page and a limit.
     LOCATION.check(|value| value.len() == 5 && checksums::digits(value).len() == 5).fields("cp").weak_fields("cap").examples(&["CP: «75011»", "cp: 1252"]),
-    BIRTH.shape(WRITTEN_DATE)
-        .context("born|dob|d.o.b|date of birth|birth date|birthdate|birthday|geboren|geb")
-        .examples(&["Ihr Sohn, geb. am «14.03.2019», gilt", "born on «10 December 1815», died 1852-11-27", "Her birthday is «March 3rd, 1990»", "paid on 1990-04-05"]),
+    BIRTH.shape(WRITTEN_DATE).check(|value| !captions::is_input_mask(value))
+        .context("born|dob|d.o.b|date of birth|birth date|birthdate|birthday|geboren|geb|geburtsdatum|date de naissance|fecha de nacimiento")
+        .examples(&["Ihr Sohn, geb. am «14.03.2019», gilt", "Ihr Geburtsdatum ist der «02.01.1981».", "born on «10 December 1815», died 1852-11-27", "Her birthday is «March 3rd, 1990»", "paid on 1990-04-05"]),
     // The readers of settings and logs take a call for code.
     BIRTH.shape(r"\b(?:19|20)\d\d, ?(?:1[0-2]|0?\d), ?[0-3]?\d").context("dob|birthdate|birthday|birth_date|date_of_birth|dateofbirth")
         .examples(&["saved birth_date=datetime.date(«1981, 12, 24») for 7", "paid=date(1981, 12, 24)"]),

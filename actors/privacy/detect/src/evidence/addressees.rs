@@ -3,7 +3,7 @@
 use std::ops::Range;
 
 use aesp_records::{Event, Form};
-use aesp_values::nearby_names::{name_as_label, names_near};
+use aesp_values::nearby_names::{name_as_label, name_of_entry, names_near};
 use ahash::AHashSet;
 
 use crate::hit::Hit;
@@ -21,5 +21,13 @@ pub(super) fn names(text: &str, events: &[Event<'_>], identifiers: &[Hit<'_>]) -
     let names = |span: Range<usize>| {
         names_near(text, span.clone()).into_iter().chain(name_as_label(text, span.start))
     };
-    addresses.flat_map(names).collect()
+    let mut found: Vec<_> = addresses.clone().flat_map(names).collect();
+    let entries: Vec<_> = addresses.filter_map(|span| name_of_entry(text, span)).collect();
+    let known: AHashSet<_> = found.iter().cloned().collect();
+    let others: Vec<_> = entries.iter().filter(|name| !known.contains(name)).cloned().collect();
+    // The other entries of a list of people are names too.
+    if 3 * (entries.len() - others.len()) >= entries.len() {
+        found.extend(others);
+    }
+    found
 }

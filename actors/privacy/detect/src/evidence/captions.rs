@@ -8,7 +8,8 @@ use aesp_records::{Form, in_angle_brackets};
 use aesp_values::{
     captions::{
         MAX_CAPTION_BYTES, begins_sentence, is_button, is_column_number, is_column_type, is_complaint,
-        is_group, is_hint, is_instruction, is_program, is_secret_column, names_kubernetes_secret,
+        is_group, is_hint, is_input_mask, is_instruction, is_program, is_secret_column, is_selector,
+        is_update_mode, names_kubernetes_secret,
     },
     key_words::words,
     plausible, validation,
@@ -42,8 +43,9 @@ pub(super) fn is_caption(keys: &Keys, key: Key<'_>, name: &str, value: &str, for
     let is_variable = name.contains(char::is_uppercase) && !name.contains(char::is_lowercase);
     let holds_secret = is_variable && rule.data_type.is_secret();
     if is_column_type(value)
-        || is_instruction(value)
+        || (!holds_secret && is_instruction(value))
         || is_version(rule, value)
+        || (form == Form::Literal && !rule.data_type.is_secret() && is_input_mask(value))
         || (!rule.data_type.is_secret() && (is_column_number(value) || is_numbered_column(keys, rule, value)))
         || validation::is_rule_list(value)
         || (!holds_secret && validation::is_message(name, value))
@@ -73,6 +75,8 @@ pub(super) fn is_caption(keys: &Keys, key: Key<'_>, name: &str, value: &str, for
         || is_secret_column(value)
         || names_kubernetes_secret(name, value)
         || is_button(name, value)
+        || is_selector(value)
+        || is_update_mode(name, value)
         || (is_capitalised_once && is_label(keys, rule, value.trim_end_matches(':')))
         || is_message()
         || (form != Form::Prose && is_hint(name, value))

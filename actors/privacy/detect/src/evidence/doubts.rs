@@ -358,7 +358,11 @@ impl<'d> Evidence<'d> {
                 continue;
             }
             if doubt.kind == Kind::Title {
-                if given_names::spells(&self.doubts.address, &self.doubts.values[doubt.value.clone()]) {
+                let title = &self.doubts.values[doubt.value.clone()];
+                let is_nameless = shows & (PERSONAL | NAMED | THING) == PERSONAL;
+                if given_names::spells(&self.doubts.address, title)
+                    || (is_nameless && given_names::has_given_name(title))
+                {
                     self.accept(&doubt, rule_names::RECORD);
                 }
                 continue;

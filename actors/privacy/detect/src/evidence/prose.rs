@@ -27,7 +27,10 @@ pub(super) fn leading_value<'t>(key: Key<'_>, text: &'t str) -> &'t str {
 }
 
 fn plain_value<'t>(key: Key<'_>, text: &'t str) -> &'t str {
-    let rule = key.rules.first().map(|rule| &**rule).or(key.weak);
+    // A key such as `caller` takes a number or a name.
+    let name_rule =
+        key.rules.iter().find(|rule| rule.row.name == "PERSON" && text.starts_with(char::is_uppercase));
+    let rule = name_rule.or(key.rules.first()).map(|rule| &**rule).or(key.weak);
     let expects_name = rule.map_or(key.role == Role::Person, |rule| rule.row.name == "PERSON");
     if expects_name
         && key.is_plural

@@ -3,6 +3,7 @@
 use std::ops::Range;
 
 use aesp_decode::json::Leaf;
+use aesp_values::named_lines;
 
 use crate::{hit::Hit, parts::Part};
 
@@ -11,6 +12,8 @@ const MAX_BLOCK_BYTES: usize = 400;
 
 /// The lines about one person. Offsets are the input's.
 pub(super) struct Section {
+    /// Where its first line begins, with the marks before the name.
+    pub(super) start: usize,
     /// Its beginning. A part that begins there is her record.
     pub(super) head: Range<usize>,
     /// Parts that begin before this are hers, whatever they have.
@@ -29,6 +32,14 @@ pub(super) fn join(parts: &mut [Part], sections: &mut [Section]) {
     };
     for part in &mut *parts {
         let Some(index) = around(sections, part) else { continue };
+        // A reader takes the next title, which has no key, for a part of this record, and a label that repeats for another value.
+        let is_own = part.is_record && sections[index].head.contains(&part.span.start);
+        if let Some(next) = sections.get(index + 1)
+            && part.span.end >= next.start
+            && (is_own || part.span.end <= next.head.end)
+        {
+            part.span.end = next.start.max(part.span.start);
+        }
         let section = &mut sections[index];
         if section.head.contains(&part.span.start) {
             section.has_record = true;
@@ -56,6 +67,7 @@ pub(super) fn of_bullets(string: &Leaf<'_>, identifiers: &[Hit<'_>]) -> Vec<Sect
         let start = text[near..address.start].rfind('\n').map_or(near, |at| near + at + 1);
         let last = if text[end..].starts_with('\n') { item_end(text, start..end) } else { end };
         (last > end).then(|| Section {
+            start: string.in_input(start),
             head: string.in_input(start)..string.in_input(end),
             own_end: string.in_input(end),
             end: string.in_input(last),
@@ -82,11 +94,12 @@ pub(super) fn contact_block_end(text: &str, line: Range<usize>, hits: &[Hit<'_>]
     own.last().map(|last| last.end.max(line.end))
 }
 
-/// Returns where a line ends, with the lines that are indented below it if it is a bullet.
+/// Returns where a line ends, with the lines that are indented below it if it is an item of a list.
 pub(super) fn item_end(text: &str, line: Range<usize>) -> usize {
     let indent = |line: &str| line.len() - line.trim_start_matches([' ', '\t']).len();
     let own = &text[line.clone()];
-    if !matches!(own.as_bytes()[indent(own)..], [b'-' | b'*', b' ', ..]) {
+    let item = &own[indent(own)..];
+    if named_lines::without_bullet(item).len() == item.len() {
         return line.end;
     }
     let below = text[line.end..text.floor_char_boundary(line.end + MAX_BLOCK_BYTES)].split('\n').skip(1);

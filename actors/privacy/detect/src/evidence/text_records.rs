@@ -198,7 +198,7 @@ impl<'d> Evidence<'d> {
             self.scratch.extend(take(&mut self.patterns).into_rest());
         }
         let has_lines = memchr::memchr(b'\n', string.text.as_bytes()).is_some();
-        if has_lines {
+        if has_lines || (string.text.ends_with('>') && string.text.contains("<br")) {
             self.add_letters_and_speakers(string.text, plain.as_ref());
         }
         if has_lines || !identifiers.is_empty() {

@@ -4,7 +4,7 @@ use std::ops::Range;
 
 use aesp_data_types::rule::is_among;
 use aesp_decode::json::Leaf;
-use aesp_values::{given_names, mailbox::Mailbox, margins, places, plausible, things};
+use aesp_values::{everyday, given_names, mailbox::Mailbox, margins, named_lines, places, plausible};
 
 use super::{
     Evidence,
@@ -22,9 +22,8 @@ const MAX_DISTANCE_BYTES: usize = 512;
 const MAX_JOB_LINES: usize = 3;
 const MAX_JOB_BYTES: usize = 80;
 const MAX_LEVEL: usize = 6;
-/// The lines below these are the writer's.
-const GREETINGS: [&str; 7] = ["Dear", "Hi", "Hello", "Hey", "Hallo", "Liebe", "Lieber"];
-const CARD_ENDS: [&str; 9] = ["</div", "</section", "</article", "</td", "<h1", "<h2", "<h3", "<h4", "<h5"];
+const CARD_ENDS: [&str; 10] =
+    ["</div", "</li", "</section", "</article", "</td", "<h1", "<h2", "<h3", "<h4", "<h5"];
 /// What stands between a person's name and her own details.
 #[rustfmt::skip]
 const SUBHEADINGS: [&str; 10] = [
@@ -34,13 +33,34 @@ const SUBHEADINGS: [&str; 10] = [
 
 /// The parts of a form have these in their headings.
 #[rustfmt::skip]
-const FORM_WORDS: [&str; 18] = [
+const FORM_WORDS: [&str; 24] = [
     "contact", "contacts", "details", "info", "information", "data", "daten", "address", "profile", "record", "applicant", "holder", "customer",
-    "patient", "employee", "member", "person", "to",
+    "patient", "employee", "member", "person", "to", "form", "application", "registration", "email", "phone", "number",
 ];
+
+/// How a title is set off. Only those of one style confirm each other.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Style {
+    Heading,
+    Item,
+    Plain,
+}
+
+impl Style {
+    fn of(line: &str) -> Self {
+        if (line.starts_with('#') && !is_subheading(line)) || names_section(line) {
+            Self::Heading
+        } else if named_lines::without_marks(line).len() < line.len() {
+            Self::Item
+        } else {
+            Self::Plain
+        }
+    }
+}
 
 struct Title {
     name: Range<usize>,
+    style: Style,
     /// Where the first labelled line below it has its colon.
     first_label: usize,
     /// Whether anything but its form says that it is a person's name.
@@ -52,9 +72,21 @@ struct Title {
 }
 
 impl Title {
-    fn new(name: Range<usize>, first_label: usize, is_confirmed: bool, identifier: &Hit<'_>) -> Self {
+    fn new(text: &str, name: Range<usize>, style: Style, first_label: usize, identifier: &Hit<'_>) -> Self {
+        let value = &text[name.clone()];
+        let address = &text[identifier.start..identifier.end];
+        let is_set_off = style == Style::Heading || (style == Style::Item && !is_form_heading(value));
+        let is_confirmed = given_names::has_given_name(value)
+            || given_names::spells(address, value)
+            || (is_set_off && (has_part_of(value, address) || has_birth_date(&text[name.end..])));
         let addresses = usize::from(identifier.data_type.name == "EMAIL_ADDRESS");
-        Self { name, first_label, is_confirmed, last_identifier: identifier.start, addresses }
+        Self { name, style, first_label, is_confirmed, last_identifier: identifier.start, addresses }
+    }
+
+    /// Returns whether the other titles of its list may confirm it.
+    fn may_be_name(&self, text: &str, identifier: &Hit<'_>) -> bool {
+        let is_role = Mailbox::of(&text[identifier.start..identifier.end]).is_some_and(|one| one.is_role());
+        !is_role && !is_form_heading(&text[self.name.clone()])
     }
 }
 
@@ -72,6 +104,7 @@ impl<'d> Evidence<'d> {
         for Title { name, first_label, last_identifier, addresses, .. } in titles(string.text, identifiers) {
             let own_end = if addresses <= 1 { last_identifier + 1 } else { first_label };
             sections.push(Section {
+                start: string.in_input(title_start(string.text, name.start)),
                 head: string.in_input(name.start)..string.in_input(first_label),
                 own_end: string.in_input(own_end),
                 end: string.in_input(section_end(string.text, name.start)),
@@ -108,14 +141,21 @@ fn titles(text: &str, identifiers: &[Hit<'_>]) -> Vec<Title> {
         is_same
     });
     // The other headings of a list of people are names too.
-    let confirmed = titles.iter().filter(|title| title.is_confirmed).count();
-    if 3 * confirmed < titles.len() {
-        titles.retain(|title| title.is_confirmed);
+    for style in [Style::Heading, Style::Item, Style::Plain] {
+        let alike = || titles.iter().filter(|title| title.style == style);
+        if 3 * alike().filter(|title| title.is_confirmed).count() < alike().count() {
+            titles.retain(|title| title.is_confirmed || title.style != style);
+        }
     }
     titles
 }
 
-/// Returns where the section ends whose heading has a name: in Markdown with its subsections, in HTML with its container. Any other name has none.
+/// Returns where the line begins that has a title, or in HTML its element.
+fn title_start(text: &str, name: usize) -> usize {
+    text[..name].trim_end_matches(|sign: char| !sign.is_alphabetic() && !"\r\n>".contains(sign)).len()
+}
+
+/// Returns where the section ends whose heading has a name: in Markdown with its subsections or children, in HTML with its container.
 fn section_end(text: &str, name: usize) -> usize {
     if text[..name].ends_with('>') {
         let below = &text[name..text.floor_char_boundary(name + 2 * MAX_DISTANCE_BYTES)];
@@ -124,7 +164,9 @@ fn section_end(text: &str, name: usize) -> usize {
     let marks = text[..name].trim_end_matches(' ');
     let level = marks.len() - marks.trim_end_matches('#').len();
     if !(1..=MAX_LEVEL).contains(&level) {
-        return name;
+        let end = text[name..].find('\n').map_or(text.len(), |length| name + length);
+        let last = sections::item_end(text, title_start(text, name)..end);
+        return if last > end { last } else { name };
     }
     let is_next = |at: &usize| text[at + 1..].bytes().take_while(|byte| *byte == b'#').count() <= level;
     let mut headings = text[name..].match_indices("\n#").map(|(at, _)| name + at);
@@ -137,6 +179,8 @@ fn title_above(text: &str, identifier: &Hit<'_>) -> Option<Title> {
     let mut end = identifier.start;
     let mut first_label = None;
     let mut job_lines = 0;
+    // The highest line with a name's form, since a job has that form too.
+    let mut unconfirmed = None;
     for whole in text[floor..identifier.start].split_inclusive('\n').rev() {
         let line = margins::content(whole, true);
         let start = end - line.len();
@@ -145,24 +189,33 @@ fn title_above(text: &str, identifier: &Hit<'_>) -> Option<Title> {
             && let Some(name) = name_in(line)
         {
             let name = start + name.start..start + name.end;
-            let address = &text[identifier.start..identifier.end];
-            let is_heading = (line.starts_with('#') && !is_subheading(line)) || names_section(line);
-            let is_confirmed = is_person(&text[name.clone()], address)
-                || (is_heading
-                    && (has_part_of(&text[name.clone()], address) || has_birth_date(&text[name.end..])));
-            if is_confirmed || is_heading {
-                return Some(Title::new(name, first_label, is_confirmed, identifier));
+            let title = Title::new(text, name, Style::of(line), first_label, identifier);
+            if title.is_confirmed || title.style == Style::Heading {
+                return Some(title);
             }
+            unconfirmed = Some(title).filter(|title| title.may_be_name(text, identifier));
         }
         let has_words = line.contains(char::is_alphanumeric);
-        match line.find([':', '=']) {
+        match label_end(line) {
             Some(colon) if job_lines == 0 => first_label = Some(start + colon),
-            None if !has_words || is_subheading(line) => {}
+            None if !has_words && unconfirmed.is_some() => break,
+            None if !has_words || is_subheading(line) || is_drawer(line) => {}
             None if first_label.is_some() && job_lines < MAX_JOB_LINES && is_job(line) => job_lines += 1,
-            _ => return None,
+            _ => break,
         }
     }
-    None
+    unconfirmed
+}
+
+/// Returns where a line has the sign after its label. A drawer of Org mode, such as `:PROPERTIES:`, is none.
+fn label_end(line: &str) -> Option<usize> {
+    let word = line.find(char::is_alphanumeric)?;
+    let end = word + line[word..].find([':', '='])?;
+    (!is_drawer(line)).then_some(end)
+}
+
+fn is_drawer(line: &str) -> bool {
+    line.starts_with(':') && line.trim_end_matches(['\r', '\n']).ends_with(':')
 }
 
 /// Returns whether a line is short, and neither a sentence nor a heading.
@@ -173,7 +226,7 @@ fn is_job(line: &str) -> bool {
         && !words.ends_with([',', '!', '?'])
 }
 
-/// Returns the last heading of HTML before a labelled identifier, if it is a person's name.
+/// Returns the last heading of HTML, or line in bold, before an identifier, if it has the form of a person's name.
 fn heading_above(text: &str, identifier: &Hit<'_>) -> Option<Title> {
     let rest = &text[identifier.end..];
     if !rest.starts_with('<') {
@@ -181,19 +234,47 @@ fn heading_above(text: &str, identifier: &Hit<'_>) -> Option<Title> {
     }
     let floor = text.ceil_char_boundary(identifier.start.saturating_sub(MAX_DISTANCE_BYTES));
     let before = &text[floor..identifier.start];
-    let is_heading =
-        |end: &usize| before[end + "</h".len()..].starts_with(|level: char| level.is_ascii_digit());
-    let end = before.rmatch_indices("</h").map(|(end, _)| end).find(is_heading)?;
-    let start = before[..end].rfind('>')? + 1;
-    let first_label = floor + end + before[end..].find(':')?;
-    let is_name = is_person(&before[start..end], &text[identifier.start..identifier.end]);
-    is_name.then(|| Title::new(floor + start..floor + end, first_label, true, identifier))
+    let content = |end: usize| before[..end].rfind('>').map(|tag| tag + 1..end);
+    let is_name = |name: &Range<usize>| {
+        plausible::full_name(&before[name.clone()]) && !places::names_place(&before[name.clone()])
+    };
+    let is_title = |end: &usize| {
+        is_heading_end(&before[*end..])
+            || (is_bold_line_end(&before[*end..])
+                && content(*end).is_some_and(|name| is_name(&name) && !is_form_heading(&before[name])))
+    };
+    let end = before.rmatch_indices("</").map(|(end, _)| end).find(is_title)?;
+    let name = content(end).filter(is_name)?;
+    let first_label = match before[end..].find(':') {
+        Some(colon) => end + colon,
+        None if is_heading_end(&before[end..]) => return None,
+        None => end,
+    };
+    let title =
+        Title::new(text, floor + name.start..floor + end, Style::Plain, floor + first_label, identifier);
+    (title.is_confirmed || title.may_be_name(text, identifier)).then_some(title)
+}
+
+fn is_heading_end(tag: &str) -> bool {
+    matches!(tag.as_bytes(), [b'<', b'/', b'h', b'1'..=b'6', ..])
+}
+
+fn is_bold_line_end(tag: &str) -> bool {
+    let after = tag.strip_prefix("</b>").or(tag.strip_prefix("</strong>"));
+    after.is_some_and(|after| ["<br", "</p", "</div"].iter().any(|end| after.trim_start().starts_with(end)))
 }
 
 /// Returns whether a line is a key of YAML or a section of INI, and has no word for a part of a form.
 fn names_section(line: &str) -> bool {
-    line.trim_ascii_end().ends_with([':', ']'])
-        && !line.split(|sign: char| !sign.is_alphabetic()).any(|word| is_among(&FORM_WORDS, word))
+    line.trim_ascii_end().ends_with([':', ']']) && !has_form_word(line)
+}
+
+fn has_form_word(words: &str) -> bool {
+    words.split(|sign: char| !sign.is_alphabetic()).any(|word| is_among(&FORM_WORDS, word))
+}
+
+fn is_form_heading(words: &str) -> bool {
+    has_form_word(words) || named_lines::has_stand_in(words) || everyday::is_business_phrase(words)
 }
 
 fn is_subheading(line: &str) -> bool {
@@ -203,17 +284,13 @@ fn is_subheading(line: &str) -> bool {
 
 /// Returns the words that a line begins with, if they have the form of a person's name.
 fn name_in(line: &str) -> Option<Range<usize>> {
-    let rest = line.trim_start_matches(|sign: char| sign.is_ascii_digit() || "#*_-. [\"".contains(sign));
+    let rest = named_lines::without_marks(line);
     let start = line.len() - rest.len();
-    let rest = rest.trim_ascii_end().trim_end_matches([':', ']', '"']);
+    let rest = rest.trim_ascii_end().trim_end_matches([':', ']', '"', '=', '-', '#', ' ']);
     if rest.contains([':', '=']) {
         return None;
     }
-    let name = rest.split(['*', '_', '(', ',', '—', '–']).next()?.split(" - ").next()?.trim_end();
-    let is_greeting = name.split(' ').next().is_some_and(|first| GREETINGS.contains(&first));
-    let is_name =
-        plausible::full_name(name) && !is_greeting && !places::names_place(name) && !things::names_task(name);
-    is_name.then_some(start..start + name.len())
+    named_lines::leading_person(rest).map(|name| start..start + name.len())
 }
 
 /// Returns whether an e-mail address has a word of a name before its `@`, or only its initials.
@@ -232,11 +309,4 @@ fn has_birth_date(below: &str) -> bool {
         below[..below.floor_char_boundary(MAX_DISTANCE_BYTES)].split("\n#").next().unwrap_or_default();
     let mut labels = section.lines().filter_map(|line| Some(line.split_once(':')?.0));
     labels.any(|label| ["birth", "born", "dob", "geburt"].iter().any(|word| unlisted::has_word(label, word)))
-}
-
-/// Returns whether words without a key are a person's name.
-fn is_person(name: &str, identifier: &str) -> bool {
-    plausible::full_name(name)
-        && !places::names_place(name)
-        && (given_names::has_given_name(name) || given_names::spells(identifier, name))
 }

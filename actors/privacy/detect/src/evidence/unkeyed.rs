@@ -87,7 +87,8 @@ impl<'d> Evidence<'d> {
     pub(super) fn add_letters_and_speakers(&mut self, text: &str, plain: Option<&Folded>) {
         let text = plain.map_or(text, |plain| &plain.text);
         let written = |span: Range<usize>| plain.map_or(span.clone(), |plain| plain.written(span));
-        for block in postal::addressed_blocks(text) {
+        for block in postal::addressed_blocks(text).into_iter().chain(postal::addressed_blocks_in_html(text))
+        {
             self.add_found("PERSON", addressees::CONFIDENCE, [written(block.name)]);
             self.add_found("LOCATION", addressees::CONFIDENCE, block.lines.into_iter().map(written));
         }

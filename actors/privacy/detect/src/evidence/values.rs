@@ -1,5 +1,7 @@
 //! Judges one value by its key, its parent and the schema.
 
+use std::sync::Arc;
+
 use aesp_data_types::{
     keys::{Key, Role, Stem},
     rule::{Rule, is_among},
@@ -12,10 +14,10 @@ use aesp_decode::{
 };
 use aesp_records::Form;
 use aesp_values::{
-    everyday, mailbox,
+    captions, everyday, mailbox,
     masks::is_masked,
     names::{self, is_keyword_name, is_written_as_login},
-    passwords, plausible, postal, source_code, things,
+    passwords, places, plausible, postal, source_code, things,
 };
 
 use super::{
@@ -175,6 +177,9 @@ impl<'d> Evidence<'d> {
                 (None, None) if scope.key.is_field() && passwords::is_own_name(leaf.text, leaf.form()) => {
                     self.word_for_password(scope, leaf)
                 }
+                (None, None) if scope.key.is_field() && captions::is_instruction(leaf.text) => {
+                    self.instruction(scope, leaf)
+                }
                 (None, None) if document_numbers::implied_key(name(), leaf.text).is_some() => {
                     self.implied_number(scope, leaf)
                 }
@@ -273,6 +278,14 @@ impl<'d> Evidence<'d> {
         }
     }
 
+    /// Notes a word such as `hash`. It says what to do with its field, unless it stands in a person's record or among other values.
+    fn instruction(&mut self, scope: &Scope<'d>, leaf: &Leaf<'_>) {
+        let may_be_word = |rule: &&Arc<Rule>| rule.data_type.is_secret() || rule.row.name == "PERSON";
+        if let Some(rule) = scope.key.rules.first().filter(may_be_word) {
+            self.doubt_whole(scope, rule, Kind::Word, leaf);
+        }
+    }
+
     /// Finds a secret of several words. Under a key that isn't in capitals, they are more likely a message, unless they are bytes.
     fn spaced_secret(&mut self, scope: &Scope<'d>, rule: &'d Rule, leaf: &Leaf<'_>) {
         let value = leaf.text;
@@ -307,6 +320,14 @@ impl<'d> Evidence<'d> {
             return;
         }
         let name = Self::key_text(&self.labels, scope, leaf);
+        if name.eq_ignore_ascii_case("title")
+            && plausible::full_name(leaf.text)
+            && !places::names_place(leaf.text)
+        {
+            let person = &self.detector.builtin.person;
+            let hit = Hit::new(0, leaf.text.len(), person, unlisted::CONFIDENCE, Basis::Surroundings);
+            return self.doubt(scope, hit, Kind::Title, leaf);
+        }
         let Some(mut candidate) = Candidate::of(&self.detector.keys, name, leaf.text) else { return };
         // Programs give names to all kinds of things.
         candidate.is_asked_for &= leaf.form() != Form::Literal;

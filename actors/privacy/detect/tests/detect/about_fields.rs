@@ -95,3 +95,34 @@ fn dotted_dates_and_numbers_are_no_versions() {
         mask,
     );
 }
+
+#[test]
+fn a_word_for_a_treatment_is_a_value_only_among_values() {
+    check_texts(&[
+        "last_name: hash\npassword: drop\nemail: mask\n",
+        "id,last_name,password\n1,«PERSON Trew»,«PASSWORD Xk29fjq7z!»\n2,«PERSON mask»,«PASSWORD encrypt»\n",
+        "last_name: «PERSON hash»\nemail: «EMAIL_ADDRESS ann@example.org»\n",
+        "DB_PASSWORD=«PASSWORD encrypt»\n",
+    ]);
+}
+
+#[test]
+fn an_input_mask_in_code_is_no_value() {
+    check_texts(&[
+        "const masks = { phone: '(999) 999-9999', ssn: '999-99-9999', zip: '99999', dob: '99/99/9999' };",
+        "const sample = { phone: '«PHONE_NUMBER (999) 999-9991»' };",
+    ]);
+}
+
+#[test]
+fn a_dollar_for_a_letter_begins_no_variable() {
+    check_marked(&[r#"{"password":"«PASSWORD $ecretPass»"}"#, r#"{"password":"$dbPass"}"#], mask);
+}
+
+#[test]
+fn a_selector_and_a_mode_are_no_passwords() {
+    check_texts(&[
+        "const page = { password: '[data-test=pw]', apiKey: 'input[name=key]' };",
+        "user:\n  update_password: on_create\n  password: «PASSWORD on_create»\n",
+    ]);
+}

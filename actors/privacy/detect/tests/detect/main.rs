@@ -18,6 +18,7 @@ mod decorated;
 mod details;
 mod dumps;
 mod enclosed;
+mod entries;
 mod escaped_labels;
 mod every_format;
 mod exports;

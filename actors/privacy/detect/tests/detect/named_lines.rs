@@ -50,3 +50,11 @@ fn an_electronic_invoice_has_its_buyers_name_and_postcode() {
         "<ram:BuyerTradeParty><ram:Name>«PERSON Oduya Brandvold»</ram:Name><ram:PostcodeCode>«LOCATION 34117»</ram:PostcodeCode></ram:BuyerTradeParty>",
     ]);
 }
+
+#[test]
+fn a_caller_is_a_name_or_a_number() {
+    check_texts(&[
+        "The caller: «PERSON Wenna Polglase» asked for a refund.",
+        "caller: «PHONE_NUMBER 07700900444»",
+    ]);
+}

@@ -123,3 +123,11 @@ fn a_column_is_judged_as_a_whole() {
         r#"{"name":"left-pad","version":"1.3.0","author":"«PERSON Marit Oldenkamp»"}"#,
     ]);
 }
+
+#[test]
+fn a_change_log_names_its_column() {
+    check_texts(&[
+        "[{'col': 'last_name', 'old_value': '«PERSON Achterberg»', 'new_value': '«PERSON Vermeulen»'}]",
+        "[{'changed_field': 'dob', 'previous_value': '«DATE_OF_BIRTH 1970-01-02»'}]",
+    ]);
+}

@@ -44,7 +44,7 @@ pub(in crate::evidence) enum Kind {
     Aliased,
     /// A value under a key without a type, which counts if its column has hidden values of its form.
     AmongHidden,
-    /// A member's name, which counts if the address in its record spells it.
+    /// A member's name or a `title`. It counts if the address in its record spells it, or with a common given name in a person's record.
     Title,
     /// A word under `pass`, which counts in a login's record.
     Password,
