@@ -25,6 +25,16 @@ pub trait Vocabulary {
         false
     }
 
+    /// Returns whether a value is evidently of its key's type: a date under `dob`, but not a count under `phone`.
+    fn has_form(&self, _key: &str, _value: &str) -> bool {
+        false
+    }
+
+    /// Returns whether words are a usual label, such as `Department`, although its value isn't sensitive.
+    fn is_usual_label(&self, _words: &str) -> bool {
+        false
+    }
+
     /// Returns whether a key's value is a secret, which may have any signs.
     fn is_secret(&self, _key: &str) -> bool {
         false

@@ -16,6 +16,7 @@ mod realign;
 mod row_shape;
 mod series;
 mod shape;
+mod short_form;
 mod single;
 mod slice;
 mod slots;

@@ -4,7 +4,7 @@ use std::sync::LazyLock;
 
 use ahash::AHashSet;
 
-use crate::patterns::list;
+use crate::{everyday, key_words::words, patterns::list};
 
 /// Words that mostly stand for a person. A value of a firm's form still doesn't count.
 const ROLE_WORDS: &str = "who|client|policyholder|accountholder|shareholder|leaseholder|keyholder|homeowner|parent|child|tenant|landlord|donor|\
@@ -25,6 +25,18 @@ const THING_WORDS: &str = "host|server|machine|computer|device|node|cluster|doma
     conference|survey|goods|article|asset|vehicle|car|vessel|pet|dog|cat|breed|species|drug|medication|medicine|diagnosis|procedure|\
     treatment|browser|os|platform|system|software|agent|bot|source|medium|environment|resource|instance|container|object|entity|\
     description|summary|message|comment|note|reason|brand|trading|trade|street|road|card|calendar|connection|integration|skill|award|month";
+
+/// What forms, payslips and cover sheets ask for, besides things.
+const LABEL_WORDS: &str = "id|no|number|ref|reference|code|date|time|week|year|period|start|end|from|to|due|hours|days|overtime|rate|pay|\
+    gross|net|tax|bonus|balance|amount|total|quantity|seats|ward|bed|grade|score|result|shift|centre|center|notes|comments|remarks|approved|\
+    datum|zeitraum|monat|jahr|stunden|betrag|summe|station|diagnose|période|mois|heures|montant|fecha|horas|importe";
+
+/// Returns whether a form is likely to have these words for a label.
+pub fn is_usual_label(label: &str) -> bool {
+    static LABELS: LazyLock<AHashSet<&str>> = LazyLock::new(|| list(LABEL_WORDS).collect());
+    let Some(last) = words(label).last().map(str::to_lowercase) else { return false };
+    LABELS.contains(last.as_str()) || is_thing(&last) || everyday::is_stand_in(&last)
+}
 
 /// Returns whether a noun in lower case mostly stands for a person.
 pub fn is_role(noun: &str) -> bool {

@@ -7,12 +7,13 @@ pub static TRANSLATIONS: &[(&str, &str)] = &[
         voornaam|voornamen|roepnaam|imię|imiona|förnamn|fornavn|etunimi|křestní jméno|keresztnév|prenume|отчество|по батькові|\
         下の名前|名字|メイ"),
     ("last name", "Nachname|Familienname|Zuname|Geburtsname|Geb.-Name|Mädchenname|nom de famille|nom de naissance|nom d'usage|nom de jeune fille|apellido|\
+        nom famille|nom naissance|nom usage|nom patronymique|nom marital|nom jf|ape paterno|ape materno|cognome nascita|geslachtsnaam|\
         apellido paterno|apellido materno|sobrenome|apelido|último nome|cognome|achternaam|familienaam|nazwisko|nazwisko panieńskie|efternamn|\
         meisjesnaam|nazwisko rodowe|efternavn|etternavn|sukunimi|příjmení|priezvisko|vezetéknév|nume de familie|επώνυμο|soyad|soyadı|soyisim|фамилия|прізвище|\
         姓|苗字|姓氏|セイ"),
     ("full name", "vollständiger Name|Kontoinhaber|Kto.-Inhaber|Karteninhaber|nom complet|nombre completo|nome completo|cognome e nome|sobrenome e nome|surname and name|surname and first name|volledige naam|teljes név|\
         ονοματεπώνυμο|ФИО|полное имя|ПІБ|氏名|お名前|フリガナ|ふりがな|姓名|全名|성명|이름|성함|환자명|고객명|회원명|\
-        nome da mãe|nome do pai|nombre de la madre|nombre del padre"),
+        nome da mãe|nome do pai|nome mãe|nome pai|nome social|imię ojca|imię matki|nombre de la madre|nombre del padre"),
     ("name", "nom|nombre|nome|naam|namn|navn|nimi|jméno|név|nume|όνομα|ad|adı|isim|имя|ім'я|名|名前|성"),
     ("nickname", "Spitzname|surnom|apodo|soprannome|bijnaam|pseudonim|ニックネーム|昵称|暱稱|닉네임"),
     ("date of birth", "Geburtsdatum|Geburtstag|Geb.-Datum|Geb.-Dat.|geboren|geboren am|date de naissance|date naissance|né le|née le|né(e) le|\

@@ -163,6 +163,9 @@ pub(super) static ROWS: &[Row] = &[
     PASSWORD.check(|value| plausible::password_not_count(value) || passphrases::is_hyphenated(value)).fields("pass|pw|psw")
         .examples(&["DB_PSW=«Wint3r-Otter»", "pass: «maple-otter-canyon-drift»", "pass: loop-invariant-code-motion", "pass: not-yet-run", "QUEUE_PASS=«Wint3r-Otter»", "pass: 120", "inline_pass: skipped", "tests_pass: run-2"]),
     PASSWORD.check(|value| value.len() >= 8 && plausible::password(value)).fields("psk|snmp community|wifi key|wpa key|wep key").examples(&["psk=«Wint3r-Otter»", "psk: sha256"]),
+    // HAProxy's page of statistics, and Kafka's schema registry.
+    PASSWORD.at("stats auth |auth.user.info=").alone(0.85, r#"(?:stats auth |auth\.user\.info=)[\w.-]{1,64}:(?<v>[^\s"'\\]{1,128})(?<r>)"#).check(plausible::login_password)
+        .examples(&["  stats auth admin:«{a12}»", "basic.auth.user.info=KEY123:«{a12}»", "stats auth admin:${PW}"]),
     PASSWORD.at("jdbc:oracle:").alone(0.85, r"jdbc:oracle:\w+:\w+/(?<v>[^\s@]{1,128})@").check(plausible::password)
         .examples(&["jdbc:oracle:thin:app/«{a12}»@//db:1521/crm", "jdbc:oracle:thin:@//db:1521/crm"]),
     PASSWORD.check(plausible::pin).fields("pin").examples(&["PIN: «4921»", "reset_pin: 13", "pin: latest"]),

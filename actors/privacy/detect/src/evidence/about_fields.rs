@@ -8,12 +8,18 @@ use aesp_data_types::{
 use aesp_decode::json::Leaf;
 use aesp_records::Form;
 use aesp_values::{
+    given_names,
     names::{is_keyword_name, is_written_as_name},
     source_code,
 };
 
 use super::{Evidence, captions, scope::Scope};
 use crate::tenant;
+
+const STEP_KEYS: [&str; 6] =
+    ["run", "uses", "command", "script", "ansible.builtin.command", "ansible.builtin.shell"];
+/// How much of a step is searched for its second line.
+const MAX_STEP_BYTES: usize = 256;
 
 impl<'d> Evidence<'d> {
     /// Returns a value's key, without its types if the value only names one.
@@ -61,11 +67,20 @@ impl<'d> Evidence<'d> {
         let is_about_field = is_code
             || is_echo(name, leaf.text)
             || is_count(name)
+            || (name == "name" && leaf.written.is_some() && names_step(leaf))
             || builds_object(name)
             || key.is_count(leaf.text)
             || captions::is_caption(&self.detector.keys, key, name, leaf.text, leaf.form());
         if is_about_field { Key { rules: &[], weak: None, ..key } } else { key }
     }
+}
+
+/// Returns whether a `name` stands above the command of a workflow's or a playbook's step.
+fn names_step(value: &Leaf<'_>) -> bool {
+    let rest = &value.string().text[value.in_string(0..0).start..];
+    let next = rest[..rest.floor_char_boundary(MAX_STEP_BYTES)].lines().nth(1).unwrap_or_default();
+    let key = next.strip_prefix("  ").and_then(|line| line.trim_start().split_once(':'));
+    key.is_some_and(|(key, _)| STEP_KEYS.contains(&key)) && !given_names::has_given_name(value.text)
 }
 
 fn is_column_name(value: &str) -> bool {

@@ -7,18 +7,18 @@ use crate::marked::check_texts;
 /// Only the second has a common given name.
 const NAMES: [&str; 3] = ["Isolde Pennington", "Haruto Nakagawa", "Maren Skovgaard"];
 const LAYOUTS: [&str; 12] = [
-    "#. NAME\n   - Email: MAIL\n   - Plan: gold\n",
-    "#) **NAME**\n   Email: MAIL\n   Plan: gold\n",
-    "[#] NAME\n    Email: MAIL\n",
-    "• NAME\n  Email: MAIL\n",
-    "=== NAME ===\nEmail: MAIL\n\n",
-    "NAME\nSenior Buyer\nEmail: MAIL\n\n",
-    "NAME\nMAIL\n\n",
-    "#. NAME – MAIL\n",
-    "* NAME\n:PROPERTIES:\n:EMAIL: MAIL\n:END:\n",
-    "<div><h3>NAME</h3><p>Email: MAIL</p></div>\n",
-    "<li><strong>NAME</strong><br>Email: MAIL</li>\n",
-    "<div><p><b>NAME</b></p><p><b>Email:</b> MAIL</p></div>\n",
+    "#. NAME\n   - Email: ADDRESS\n   - Plan: gold\n",
+    "#) **NAME**\n   Email: ADDRESS\n   Plan: gold\n",
+    "[#] NAME\n    Email: ADDRESS\n",
+    "• NAME\n  Email: ADDRESS\n",
+    "=== NAME ===\nEmail: ADDRESS\n\n",
+    "NAME\nSenior Buyer\nEmail: ADDRESS\n\n",
+    "NAME\nADDRESS\n\n",
+    "#. NAME – ADDRESS\n",
+    "* NAME\n:PROPERTIES:\n:EMAIL: ADDRESS\n:END:\n",
+    "<div><h3>NAME</h3><p>Email: ADDRESS</p></div>\n",
+    "<li><strong>NAME</strong><br>Email: ADDRESS</li>\n",
+    "<div><p><b>NAME</b></p><p><b>Email:</b> ADDRESS</p></div>\n",
 ];
 
 fn list(layout: &str, name: impl Fn(&str) -> String, mail: impl Fn(String) -> String) -> String {
@@ -27,8 +27,7 @@ fn list(layout: &str, name: impl Fn(&str) -> String, mail: impl Fn(String) -> St
         layout
             .replace('#', &(index + 1).to_string())
             .replace("NAME", &name(person))
-            .replace("MAIL\n", &format!("{address}\n"))
-            .replace("MAIL<", &format!("{address}<"))
+            .replace("ADDRESS", &address)
     };
     NAMES.into_iter().enumerate().map(entry).collect()
 }
@@ -80,5 +79,29 @@ fn an_address_of_html_begins_with_its_name() {
     check_texts(&[
         "<p><b>«PERSON Isolde Pennington»</b><br>«LOCATION 14 Quay Lane»<br>«LOCATION Truro TR1 2HE»</p>",
         "<p><b>Opening Hours</b><br>9 to 5<br>Monday</p>",
+    ]);
+}
+
+#[test]
+fn each_call_and_each_numbered_group_is_a_record() {
+    let layouts = [
+        "User.create!(name: \"NAME\", email: \"ADDRESS\")\n",
+        "USER#_name=NAME\nUSER#_EMAIL=ADDRESS\n",
+        "full_name_#: NAME\nemail_#: ADDRESS\n",
+    ];
+    for layout in layouts {
+        let text = list(layout, str::to_owned, |mail| mail);
+        let findings = Detector::builtin().scan_text(&text, &Hints::default()).unwrap();
+        let records = findings.chunk_by(|one, next| one.record == next.record);
+        assert_eq!(Vec::from_iter(records.map(<[_]>::len)), [2, 2, 2], "{text}");
+    }
+}
+
+#[test]
+fn a_step_is_no_person() {
+    check_texts(&[
+        "- name: Request Certificate\n  command: certbot --email «EMAIL_ADDRESS ops@example.org»\n",
+        "- name: Change version and sync\n  run: |\n    git config user.email \"«EMAIL_ADDRESS ops@example.org»\"\n",
+        "- name: «PERSON Sarah Miller»\n  command: North\n  email: «EMAIL_ADDRESS c1@example.org»\n",
     ]);
 }

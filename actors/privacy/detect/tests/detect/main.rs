@@ -63,6 +63,7 @@ mod rendering;
 mod rules;
 mod sensitive_outputs;
 mod services;
+mod short_forms;
 mod short_rows;
 mod spaced_rows;
 mod sparse_tables;

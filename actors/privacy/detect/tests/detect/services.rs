@@ -1,6 +1,6 @@
 //! People in the answers of common services.
 
-use crate::marked::{check_marked, mask};
+use crate::marked::{check_marked, check_texts, mask};
 
 #[test]
 fn a_records_type_says_that_its_name_is_a_persons() {
@@ -27,4 +27,22 @@ fn a_reference_to_a_person_displays_her_name() {
         ],
         mask,
     );
+}
+
+#[test]
+fn a_directive_has_its_secret_after_a_space() {
+    check_texts(&[
+        "location / {\n  proxy_set_header X-Api-Key \"«SECRET k29dn28Lk1n2kd9Zq7ab»\";\n  proxy_set_header X-Api-Key $http_x_api_key;\n}\n",
+        "userlist u\n  user ops insecure-password «PASSWORD Vb82ksQz4»\n  user web groups admin\n",
+        "hostname r1\nusername adm privilege 15 password 0 «PASSWORD Cj72ksLq»\nenable secret «PASSWORD Ci72ksLq»\n",
+        "authentication {\n  auth_type PASS\n  auth_pass «PASSWORD Kz81mqw7»\n}\n",
+        "set -x PGPASSWORD «PASSWORD Fi72ksLq»\nset -x EDITOR vim\n",
+    ]);
+}
+
+#[test]
+fn surnames_are_known_by_their_columns_in_administrations() {
+    for heading in ["NOM_NAISSANCE", "NOM_USAGE", "nom_famille", "ape_paterno", "geslachtsnaam", "namelast"] {
+        check_texts(&[&format!("id;{heading}\n1;«PERSON Aubry»\n2;«PERSON Marchal»\n")]);
+    }
 }

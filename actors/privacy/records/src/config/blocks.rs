@@ -145,7 +145,8 @@ impl<'t, 'r> Blocks<'t, 'r> {
             // The bullet of an item may have been cut off.
             let begins_item = line.is_item && (follows_item || (is_root && line.indent < record.indent));
             let repeats = record.first_key == Some(key)
-                || (record.first_known_key == Some(key) && record.last_key != key);
+                || (record.first_known_key == Some(key) && record.last_key != key)
+                || record.first_key.is_some_and(|first| counts_on(first, record.last_key, key));
             if (is_root && is_apart && !is_in_item)
                 || begins_item
                 || (repeats && !(is_in_item && record.last_key == key))
@@ -318,4 +319,18 @@ impl<'t, 'r> Blocks<'t, 'r> {
             self.records.close_to(block.depth + usize::from(block.is_list), self.end);
         }
     }
+}
+
+/// Returns whether a key begins the next of some numbered records: `USER2_NAME` after `USER1_NAME` and `USER1_EMAIL`.
+fn counts_on(first: &str, last: &str, key: &str) -> bool {
+    fn letters(key: &str) -> impl Iterator<Item = u8> {
+        key.bytes().filter(|byte| !byte.is_ascii_digit())
+    }
+    fn digits(key: &str) -> impl Iterator<Item = u8> {
+        key.bytes().filter(u8::is_ascii_digit)
+    }
+    digits(first).next().is_some()
+        && letters(first).eq(letters(key))
+        && digits(first).eq(digits(last))
+        && first != last
 }

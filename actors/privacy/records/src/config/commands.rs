@@ -10,6 +10,10 @@ use super::{
 /// How far before an option its program is looked for.
 const COMMAND_BYTES: usize = 200;
 const NAME_BYTES: usize = 48;
+/// Directives that take a name and its value.
+#[rustfmt::skip]
+const SETTERS: [&str; 9] =
+    ["ENV", "setx", "setenv", "SetEnv", "fastcgi_param", "uwsgi_param", "proxy_set_header", "grpc_set_header", "header_up"];
 /// Programs that take a password right after `-p`. With a space they ask for it.
 const MYSQL: [&str; 9] = [
     "mysql",
@@ -185,6 +189,15 @@ pub(super) fn bare_sql_password(input: Input<'_, '_>, letter: usize) -> Option<H
     is_bare.then(|| password(input.start + before.len(), letter + 2))
 }
 
+/// Returns where the password begins that ends an account's line, perhaps after the number of its encoding: `ops password 0 x`.
+fn last_password(line: &str) -> Option<usize> {
+    let (before, value) = line.trim_end().rsplit_once(' ')?;
+    let key = before.trim_end_matches(|sign: char| sign.is_ascii_digit() || sign == ' ');
+    let is_random = value.contains(|sign: char| sign.is_ascii_digit()) && value.contains(char::is_alphabetic);
+    ((key.ends_with("password") || key.ends_with("secret")) && is_random && is_argument(value))
+        .then_some(before.len() + 1)
+}
+
 /// Reads the line at the input's start, if a space joins its key and value: `.netrc`, `requirepass x`, Docker's `ENV KEY x`.
 pub(super) fn directive<'t>(input: Input<'t, '_>) -> Option<Head<'t>> {
     let window = markup::after(input.text, input.start, COMMAND_BYTES);
@@ -213,17 +226,25 @@ pub(super) fn directive<'t>(input: Input<'t, '_>) -> Option<Head<'t>> {
             && statement.trim_end().ends_with(';');
         return is_bare.then(|| password(offset(&rest[at + 1..]), offset(value)));
     }
-    let setting = if word == "aws" { rest.strip_prefix("configure set ") } else { None };
+    let setting = match word {
+        "aws" => rest.strip_prefix("configure set "),
+        "RequestHeader" | "Header" => rest.strip_prefix("set "),
+        "set" => ["-x ", "-gx ", "-Ux "].iter().find_map(|option| rest.strip_prefix(option)),
+        _ => None,
+    };
     let rest = setting.unwrap_or(rest);
-    if setting.is_some()
-        || matches!(word, "ENV" | "setx" | "setenv" | "SetEnv" | "fastcgi_param" | "uwsgi_param")
-    {
+    if setting.is_some() || SETTERS.contains(&word) {
         let key = first_word(rest);
         let value = rest[key.len()..].strip_prefix(' ')?.trim_start_matches(' ');
         let head = Head { key, start: offset(rest), sign: Sign::TightEquals, value: offset(value) };
         return (!key.contains('=')).then_some(head);
     }
-    let endings = ["password", "passwd", "requirepass", "authpass", "masterauth", "rootpw", "bindpw"];
+    if matches!(word, "user" | "username" | "enable") {
+        return last_password(rest.lines().next()?)
+            .map(|value| password(offset(line), offset(&rest[value..])));
+    }
+    let endings =
+        ["password", "passwd", "requirepass", "authpass", "auth_pass", "masterauth", "rootpw", "bindpw"];
     if !endings.iter().any(|ending| markup::ends_with(word, ending)) || word.contains(['=', ':', '"']) {
         return None;
     }

@@ -200,3 +200,8 @@ pub(super) fn is_compound_heading(word: &str, next: &str) -> bool {
     let is_decorated = next == "*" || next.chars().all(is_icon) || word.chars().all(is_icon);
     is_decorated || (is_qualifier && is_among(&["name", "address", "number"], next)) || word.eq_ignore_ascii_case("of") || next.eq_ignore_ascii_case("of")
 }
+
+/// Returns whether a letter follows a digit, as in a password that ends like a key: `Gh27slqPw`.
+pub(super) fn has_inner_digit(word: &str) -> bool {
+    word.as_bytes().windows(2).any(|pair| pair[0].is_ascii_digit() && pair[1].is_ascii_alphabetic())
+}

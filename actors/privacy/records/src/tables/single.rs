@@ -153,6 +153,7 @@ fn is_heading(text: &str) -> bool {
         && text.chars().all(|c| c.is_alphanumeric() || matches!(c, ' ' | '_' | '-' | '\''))
         && text.split(' ').count() <= MAX_HEADER_WORDS
         && !text.split(' ').any(shape::is_keyword)
+        && !text.split(' ').skip(1).any(shape::has_inner_digit)
         && shape::is_plain_heading(text)
 }
 

@@ -45,6 +45,7 @@ fn may_be_header(line: &str) -> bool {
         && line.bytes().all(|byte| byte.is_ascii_alphanumeric() || matches!(byte, b' ' | b'_'))
         && line.contains(' ')
         && line.split(' ').all(|word| word.starts_with(char::is_alphabetic) && !shape::is_keyword(word))
+        && !line.split(' ').skip(1).any(shape::has_inner_digit)
         && shape::is_plain_heading(line)
 }
 

@@ -8,7 +8,9 @@ use aesp_record_model::{
 };
 
 use super::{
-    shape, stacked,
+    shape,
+    short_form::is_short_form,
+    stacked,
     table::{Cell, Row, SAMPLE_ROWS, Table},
 };
 
@@ -49,6 +51,10 @@ impl<'a, 't> Transposed<'a, 't> {
         }
         if headings.is_empty() || headings.iter().any(|heading| describes_fields(heading)) {
             return None;
+        }
+        if is_short_form(table, vocabulary) {
+            let is_record = (0..table.width()).map(|column| column == 1).collect();
+            return Some(Self { table, is_record, is_headless: true });
         }
         let is_headless = shape::is_key(corner, vocabulary);
         // Below a known heading, a few cells of a long column may look like keys by chance.

@@ -36,7 +36,9 @@ impl<'t> Reader<'t, '_, '_> {
         let text = self.input.text;
         let clause = self.frame.clause;
         let before = text.as_bytes()[..opener].last().copied().unwrap_or(b' ');
-        let is_applied = !clause.is_direct && (is_word_byte(before) || b")]".contains(&before));
+        // Ruby's `User.create!(…)`, but no macro.
+        let is_method = before == b'!' && callee(text, opener).contains('.');
+        let is_applied = !clause.is_direct && (is_word_byte(before) || b")]".contains(&before) || is_method);
         let mut frame = Frame { closer: closer_of(text.as_bytes()[opener]), ..Frame::default() };
         let mut key = clause.target;
         let mut container = Container::List;

@@ -12,6 +12,7 @@ use crate::tables::{
     dialect::Dialect,
     lines::Lines,
     shape,
+    short_form::is_short_form,
     slice::Slice,
     sort::Sort,
     table::{Cell, Row, SAMPLE_ROWS, Table},
@@ -104,6 +105,9 @@ impl<'t, 'v> Body<'t, 'v> {
                 others = 0;
             }
             if line.text.trim_ascii().is_empty() || shape::is_rule(line.text) {
+                if gap == Gap::None && self.is_whole_form() {
+                    break;
+                }
                 gap = gap.max(Gap::Blank);
                 continue;
             }
@@ -127,14 +131,9 @@ impl<'t, 'v> Body<'t, 'v> {
                     || self.is_before_short_line(&lines));
             let other_readings = if is_odd { model.mend(&mut row, &mut lines) } else { Vec::new() };
             let has_breaks = row.span.end > line.end() && row.cells.len() > 1;
-            match if has_breaks
-                || !other_readings.is_empty()
-                || (is_odd && (model.fits(&row) || (gap == Gap::Text && model.begins_alike(&row))))
-            {
-                Kind::Row
-            } else {
-                self.kind(&row, gap, &lines)
-            } {
+            let fits = is_odd && (model.fits(&row) || (gap == Gap::Text && model.begins_alike(&row)));
+            let is_row = has_breaks || !other_readings.is_empty() || fits;
+            match if is_row { Kind::Row } else { self.kind(&row, gap, &lines) } {
                 Kind::Row => {
                     self.table.rows.append(&mut fragments);
                     self.table.rows.push(row);
@@ -199,6 +198,11 @@ impl<'t, 'v> Body<'t, 'v> {
     fn is_before_short_line(&self, rest: &Lines<'_>) -> bool {
         let count = |line: &str| memchr::memchr_iter(self.dialect.delimiter, line.as_bytes()).count();
         rest.peek().is_some_and(|next| count(next.text) + 1 < self.table.width())
+    }
+
+    /// Returns whether the lines so far are a form. A sheet's table may follow it.
+    fn is_whole_form(&self) -> bool {
+        !self.table.rows.is_empty() && is_short_form(&self.table, self.vocabulary)
     }
 
     fn kind(&self, row: &Row<'_>, gap: Gap, rest: &Lines<'_>) -> Kind {
