@@ -28,6 +28,7 @@ mod prose;
 mod remainder;
 mod scope;
 mod sections;
+pub(crate) mod short_forms;
 mod text_records;
 mod titles;
 mod typed_records;

@@ -282,7 +282,7 @@ impl<'d, 'r> Finder<'d, 'r> {
         if scope.has_names || scope.uses.has(Uses::HEADINGS) {
             return;
         }
-        scope.items.close(scope.number, &mut self.found);
+        scope.items.close(self.keys, scope.number, &mut self.found);
         if scope.position.is_none()
             && let Some(pair) = scope.items.lone_pair()
             && !self.keys.read(name.as_bytes()).is_field()

@@ -38,6 +38,10 @@ impl<'t, 'r> Writer<'t, 'r> {
         self.vocabulary.is_field(key)
     }
 
+    pub(super) fn is_form(&self, rows: &mut dyn Iterator<Item = [&str; 2]>) -> bool {
+        self.vocabulary.is_form(rows)
+    }
+
     pub(super) fn open(&mut self, key: Key<'t>, container: Container, start: usize) {
         self.openings.push(Opening { key, container, start });
     }

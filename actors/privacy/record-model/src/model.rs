@@ -25,13 +25,8 @@ pub trait Vocabulary {
         false
     }
 
-    /// Returns whether a value is evidently of its key's type: a date under `dob`, but not a count under `phone`.
-    fn has_form(&self, _key: &str, _value: &str) -> bool {
-        false
-    }
-
-    /// Returns whether words are a usual label, such as `Department`, although its value isn't sensitive.
-    fn is_usual_label(&self, _words: &str) -> bool {
+    /// Returns whether the rows of a table of two columns, with its first, are labels and their values.
+    fn is_form(&self, _rows: &mut dyn Iterator<Item = [&str; 2]>) -> bool {
         false
     }
 

@@ -16,7 +16,6 @@ mod realign;
 mod row_shape;
 mod series;
 mod shape;
-mod short_form;
 mod single;
 mod slice;
 mod slots;

@@ -12,10 +12,11 @@ const NOUNS: [&str; 44] = [
 ];
 /// These begin the names of tasks and of a pipeline's steps.
 #[rustfmt::skip]
-const VERBS: [&str; 42] = [
+const VERBS: [&str; 49] = [
     "add", "build", "check", "checkout", "configure", "copy", "create", "delete", "deploy", "disable", "download", "enable", "ensure",
     "generate", "install", "notify", "publish", "reload", "remove", "restart", "send", "setup", "start", "stop", "update", "upload",
     "bump", "cache", "clean", "clone", "commit", "fetch", "get", "lint", "merge", "prepare", "push", "release", "set", "sync", "validate", "verify",
+    "added", "changed", "fix", "fixed", "improved", "removed", "updated",
 ];
 /// A department whose name begins with one of these sells goods.
 #[rustfmt::skip]

@@ -4,29 +4,25 @@ use std::{
     cell::OnceCell,
     mem::{replace, take},
     ops::Range,
-    sync::Arc,
 };
 
-use aesp_data_types::{
-    keys::{Key, Keys, Role, Stem},
-    rule::Rule,
-};
+use aesp_data_types::keys::{Key, Keys, Role, Stem};
 use aesp_decode::{
     folding::Folded,
     json::{Leaf, Written},
     replay::replay,
 };
 use aesp_records::{Escapes, Event, Form, Vocabulary, has_identifier};
-use aesp_values::{key_nouns, plausible};
 
 use super::{
-    Evidence, attributes, contacts,
+    Evidence, contacts,
     enclosing::Enclosing,
     headless,
     maps::Map,
     plain_copy, prose,
     scope::{NAMES_PERSON, PERSONAL, Scope},
     sections::{self, contact_block_end, item_end},
+    short_forms,
     values::is_long_number,
 };
 use crate::{
@@ -43,8 +39,6 @@ use crate::{
 
 /// No shorter text has a key and a value: `pw=abc`.
 const MIN_BYTES: usize = 6;
-/// A shorter number may be a count or a year.
-const MIN_DISTINCT_BYTES: usize = 7;
 /// How far from other personal data a line such as `Name: …` stands at most.
 const NEIGHBOUR_BYTES: usize = 300;
 /// With how many hits in its written form a decoded value is compared.
@@ -86,18 +80,8 @@ impl Vocabulary for KnownKeys<'_> {
         aesp_values::given_names::is_common_full_name(value)
     }
 
-    fn has_form(&self, name: &str, value: &str) -> bool {
-        let is_distinct =
-            value.contains('@') || (value.len() >= MIN_DISTINCT_BYTES && plausible::has_digit(value));
-        let fits = |rule: &Arc<Rule>| {
-            let has_shape = rule.row.shape.is_empty() || rule.shape().is_match(value.as_bytes());
-            rule.row.name != "PERSON" && has_shape && (rule.row.check)(value)
-        };
-        is_distinct && self.keys.read(name.as_bytes()).rules.iter().any(fits)
-    }
-
-    fn is_usual_label(&self, words: &str) -> bool {
-        attributes::shown_by(words) != 0 || key_nouns::is_usual_label(words)
+    fn is_form(&self, rows: &mut dyn Iterator<Item = [&str; 2]>) -> bool {
+        short_forms::is_form(self.keys, rows)
     }
 
     fn is_secret(&self, name: &str) -> bool {

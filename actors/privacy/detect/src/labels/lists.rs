@@ -7,6 +7,7 @@ use aesp_records::Form;
 use aesp_values::source_code;
 
 use super::{Label, Labels, Scope};
+use crate::evidence::short_forms;
 
 const MAX_COLUMNS: usize = 2_048;
 /// How many rows above a sheet's headings may be empty or hold a title.
@@ -42,6 +43,8 @@ pub(super) struct Items<'d> {
     /// How many begin with any identifier.
     named_rows: usize,
     pairs: Vec<Pair<'d>>,
+    /// The two cells of its first rows, which may be a form's. A wider row has empty ones.
+    short_rows: Vec<[String; 2]>,
     /// The lists that begin with a key, if the document has said that its lists are columns.
     columns: Vec<Pair<'d>>,
     /// The number of the last item, if it is a list of rows.
@@ -98,6 +101,9 @@ impl<'d> Items<'d> {
         }
         let Some(first_cell) = first_cell else { return };
         self.pairs.extend(item.items.pair());
+        if self.short_rows.len() <= short_forms::MAX_ROWS {
+            self.short_rows.push(item.items.two_cells());
+        }
         let follows_title = self.length <= MAX_TITLE_ROWS + 1
             && self.rows == 0
             && (self.first_row.len() == 1 || is_padded_title(&self.first_row))
@@ -112,6 +118,11 @@ impl<'d> Items<'d> {
             self.first_row = item.items.take_labels();
             self.second_row = self.length;
         }
+    }
+
+    fn two_cells(&self) -> [String; 2] {
+        let text = |at: usize| self.labels.get(at).map(|label| label.text.to_string());
+        if self.length > 2 { Default::default() } else { [0, 1].map(|at| text(at).unwrap_or_default()) }
     }
 
     /// Adds an item that is a column, and begins with its heading.
@@ -168,8 +179,9 @@ impl<'d> Items<'d> {
     }
 
     /// Notes a list of lists as a table or as pairs. `member` is its own number.
-    pub(super) fn close(&mut self, member: usize, found: &mut Labels<'d>) {
-        if self.has_headings() {
+    pub(super) fn close(&mut self, keys: &Keys, member: usize, found: &mut Labels<'d>) {
+        let mut rows = self.short_rows.iter().map(|[label, value]| [label.as_str(), value.as_str()]);
+        if self.has_headings() && !short_forms::is_form(keys, &mut rows) {
             let headings = take(&mut self.first_row);
             match self.nested_rows {
                 Some(rows) if self.length == 2 => found.add_table(headings, 0, [rows]),

@@ -10,11 +10,18 @@ fn the_value_beside_the_label_is_masked_and_the_other_labels_stay() {
         "Department,Finance\nlast_name,«PERSON Okafor»\nHours,160\n",
         "Date of birth,«DATE_OF_BIRTH 03/04/1980»\nFlavour,Mint\n",
         "Employee name,«PERSON Chidi Okafor»\nDepartment,Finance\n\nDate,Hours\n2026-03-01,8\n",
+        "Employee name,«PERSON Chidi Okafor»,\nDepartment,Finance,\n,,\nDate,Task,Hours\n2026-03-01,Audit,8\n",
+        "Employee name,«PERSON Chidi Okafor»,\nDepartment,Finance,\nDate,Task,Hours\n2026-03-01,Audit,8\n",
+        "Password,«PASSWORD sunshine»\nServer,db1\nPort,5432\n",
     ];
     for delimiter in [",", ";", "\t"] {
         check_texts(&forms.map(|form| form.replace(',', delimiter)).each_ref().map(String::as_str));
     }
-    check_texts(&["| Surname | «PERSON Okafor» |\n|---|---|\n| Plan | Gold |\n| Seats | 4 |\n"]);
+    check_texts(&[
+        "| Surname | «PERSON Okafor» |\n|---|---|\n| Plan | Gold |\n| Seats | 4 |\n",
+        "<table><tr><td>Surname</td><td>«PERSON Okafor»</td></tr><tr><td>Department</td><td>Finance</td></tr></table>",
+        r#"values: [["Surname", "«PERSON Okafor»"], ["Department", "Finance"], ["Hours", "160"]]"#,
+    ]);
 }
 
 #[test]

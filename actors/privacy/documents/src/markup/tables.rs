@@ -164,7 +164,7 @@ impl<'t> Table<'_, 't, '_> {
         let Some((top, below)) = rows.split_first() else { return };
         if let Some(position) = self.lower_header(rows) {
             self.read_columns(&rows[position], &rows[position + 1..]);
-        } else if self.heads_columns(top, below) {
+        } else if self.heads_columns(top, below) && !self.is_form(rows) {
             self.read_columns(top, below);
         } else {
             self.read_labelled(rows);
@@ -199,6 +199,17 @@ impl<'t> Table<'_, 't, '_> {
     fn ends_with_colon(&self, cell: &Cell) -> bool {
         let text = self.tree.text;
         cell.pieces.last().is_some_and(|last| text[content::unpadded(text, last.span.clone())].ends_with(':'))
+    }
+
+    /// Returns whether each row is a label and its value.
+    fn is_form(&self, rows: &[Row]) -> bool {
+        let text =
+            |cell: &Cell| cell.pieces.first().map_or("", |piece| self.tree.text[piece.span.clone()].trim());
+        let pair = |row: &Row| match &row.cells[..] {
+            [label, value] => [text(label), text(value)],
+            _ => ["", ""],
+        };
+        self.writer.is_form(&mut rows.iter().map(pair))
     }
 
     /// Returns whether the top row has the headings, and not the first column.

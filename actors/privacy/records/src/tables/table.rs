@@ -196,6 +196,17 @@ impl<'t> Table<'t> {
         true
     }
 
+    /// Returns whether each line, also the first, is a label and its value.
+    pub(super) fn is_short_form(&self, vocabulary: &dyn Vocabulary) -> bool {
+        let pair = |row: &Row<'t>| {
+            // A row with more cells has no label.
+            let label = if row.texts().skip(2).all(str::is_empty) { row.first() } else { "" };
+            [label, row.texts().nth(1).unwrap_or_default()]
+        };
+        let mut rows = std::iter::once(&self.header).chain(&self.rows).map(pair);
+        !self.rows.is_empty() && !pair(&self.header)[0].is_empty() && vocabulary.is_form(&mut rows)
+    }
+
     pub(super) fn repeats_header(&self, row: &Row<'_>) -> bool {
         row.texts().eq(self.header.texts())
     }

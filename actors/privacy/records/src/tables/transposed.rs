@@ -8,9 +8,7 @@ use aesp_record_model::{
 };
 
 use super::{
-    shape,
-    short_form::is_short_form,
-    stacked,
+    shape, stacked,
     table::{Cell, Row, SAMPLE_ROWS, Table},
 };
 
@@ -52,7 +50,7 @@ impl<'a, 't> Transposed<'a, 't> {
         if headings.is_empty() || headings.iter().any(|heading| describes_fields(heading)) {
             return None;
         }
-        if is_short_form(table, vocabulary) {
+        if table.is_short_form(vocabulary) {
             let is_record = (0..table.width()).map(|column| column == 1).collect();
             return Some(Self { table, is_record, is_headless: true });
         }

@@ -12,7 +12,6 @@ use crate::tables::{
     dialect::Dialect,
     lines::Lines,
     shape,
-    short_form::is_short_form,
     slice::Slice,
     sort::Sort,
     table::{Cell, Row, SAMPLE_ROWS, Table},
@@ -105,7 +104,7 @@ impl<'t, 'v> Body<'t, 'v> {
                 others = 0;
             }
             if line.text.trim_ascii().is_empty() || shape::is_rule(line.text) {
-                if gap == Gap::None && self.is_whole_form() {
+                if gap == Gap::None && self.table.is_short_form(self.vocabulary) {
                     break;
                 }
                 gap = gap.max(Gap::Blank);
@@ -122,7 +121,7 @@ impl<'t, 'v> Body<'t, 'v> {
                 gap = Gap::None;
                 continue;
             }
-            if self.heads_other_columns(&row, &lines) {
+            if self.heads_other_columns(&row, &lines) || self.ends_form(&row) {
                 break;
             }
             let is_odd = may_mend
@@ -200,9 +199,9 @@ impl<'t, 'v> Body<'t, 'v> {
         rest.peek().is_some_and(|next| count(next.text) + 1 < self.table.width())
     }
 
-    /// Returns whether the lines so far are a form. A sheet's table may follow it.
-    fn is_whole_form(&self) -> bool {
-        !self.table.rows.is_empty() && is_short_form(&self.table, self.vocabulary)
+    /// Returns whether a row is empty or wide, and the lines above it are a form. A sheet's table may follow one.
+    fn ends_form(&self, row: &Row<'_>) -> bool {
+        !matches!(row.filled().count(), 1 | 2) && self.table.is_short_form(self.vocabulary)
     }
 
     fn kind(&self, row: &Row<'_>, gap: Gap, rest: &Lines<'_>) -> Kind {

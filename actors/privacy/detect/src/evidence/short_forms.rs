@@ -1,0 +1,58 @@
+//! Tells a form of two columns from a table, where one label is all that is known: `Employee name,Ada Byron` above `Department,Finance`.
+
+use std::sync::Arc;
+
+use aesp_data_types::{keys::Keys, rule::Rule};
+use aesp_values::{given_names::is_common_full_name, key_nouns, plausible};
+
+use super::attributes;
+
+/// A longer table is a list.
+pub(crate) const MAX_ROWS: usize = 64;
+const MAX_LABEL_BYTES: usize = 64;
+/// A shorter number may be a count or a year.
+const MIN_DISTINCT_BYTES: usize = 7;
+
+/// Returns whether each row, also the first, is a label and its value.
+pub(crate) fn is_form(keys: &Keys, rows: &mut dyn Iterator<Item = [&str; 2]>) -> bool {
+    let rows = Vec::from_iter(rows.take(MAX_ROWS + 1));
+    let is_key = |text: &str| {
+        text.len() <= MAX_LABEL_BYTES && keys.read(text.trim_end_matches(':').as_bytes()).is_field()
+    };
+    let has_two_headings =
+        rows.first().is_none_or(|[_, second]| is_key(second) && !plausible::has_digit(second));
+    if rows.len() > MAX_ROWS || has_two_headings || !rows.iter().all(|[label, _]| may_be_label(label)) {
+        return false;
+    }
+    let (known, others): (Vec<_>, Vec<_>) = rows.into_iter().partition(|[label, _]| is_key(label));
+    let labels = others.iter().filter(|[label, _]| label.ends_with(':') || is_usual_label(label)).count();
+    known.into_iter().any(|[label, value]| {
+        let key = keys.read(label.trim_end_matches(':').as_bytes());
+        // Words may as well be a second heading, and the labels people.
+        let has_labels = 2 * labels > others.len() || (labels > 0 && is_common_full_name(value));
+        let is_secret = key.rules.first().is_some_and(|rule| rule.data_type.is_secret());
+        let is_words = value
+            .starts_with(|first: char| first.is_alphabetic() && (is_secret || !first.is_lowercase()))
+            && !value.contains(['<', '>', '{', '}', '=', ';']);
+        key.rules.iter().any(|rule| has_form(rule, value))
+            || (has_labels && is_words && !is_key(value) && !is_usual_label(value))
+    })
+}
+
+fn may_be_label(text: &str) -> bool {
+    (1..=MAX_LABEL_BYTES).contains(&text.len())
+        && !text.contains(|sign: char| sign.is_ascii_digit() || "@={}<>\"".contains(sign))
+        && !is_common_full_name(text)
+}
+
+fn is_usual_label(words: &str) -> bool {
+    attributes::shown_by(words) != 0 || key_nouns::is_usual_label(words)
+}
+
+/// Returns whether a value is evidently of a type: a date under `dob`, but not a count under `phone`.
+fn has_form(rule: &Arc<Rule>, value: &str) -> bool {
+    let is_distinct =
+        value.contains('@') || (value.len() >= MIN_DISTINCT_BYTES && plausible::has_digit(value));
+    let has_shape = || rule.row.shape.is_empty() || rule.shape().is_match(value.as_bytes());
+    is_distinct && rule.row.name != "PERSON" && has_shape() && (rule.row.check)(value)
+}
