@@ -17,6 +17,7 @@ mod folds;
 mod lists;
 mod mails;
 mod mentions;
+mod nested;
 mod notes;
 mod ownership;
 mod sides;
@@ -136,6 +137,7 @@ impl Owners {
         if !look_up.is_streamed {
             sole::link(&mut owners.values, raw, &parties);
             entries::link(&mut owners.values, &parties);
+            nested::link(&mut owners.values, &parties);
             events::link(&mut owners.values, raw, &parties);
             mails::link(&mut owners.values, raw, &parties);
         }

@@ -21,6 +21,7 @@ mod erasure;
 mod hidden_values;
 mod holds;
 mod look_up;
+mod nested;
 mod people;
 mod preview;
 mod tall_rows;

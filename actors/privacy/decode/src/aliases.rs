@@ -1,6 +1,6 @@
 //! Finds the names that a query of SQL gives to its columns: `SELECT c.last_name AS who`.
 
-use std::ops::Range;
+use std::{mem::take, ops::Range};
 
 use aesp_records::is_among;
 
@@ -11,8 +11,8 @@ const OPENERS: [&str; 2] = ["select", "returning"];
 const CLOSERS: [&str; 7] = ["from", "into", "where", "union", "except", "intersect", "limit"];
 const MODIFIERS: [&str; 2] = ["distinct", "all"];
 
-/// A column of a query's result that has a name of its own.
-#[derive(Debug, PartialEq, Eq)]
+/// A column of a query's result.
+#[derive(Debug, Default)]
 pub struct Alias<'q> {
     /// The name, without quotes.
     pub name: &'q str,
@@ -73,19 +73,44 @@ impl Item {
         self.last = token;
     }
 
-    fn alias(self, query: &str) -> Option<Alias<'_>> {
-        let expression = &query[self.expression];
-        let is_complete = expression.ends_with(|last: char| is_in_name(last) || ")'\"`]".contains(last));
-        let name = query[self.last].trim_matches(['\'', '"', '`', '[', ']']);
-        if !is_complete
-            || expression.len() > MAX_BYTES
-            || name.len() > MAX_BYTES
-            || !name.starts_with(is_in_name)
-        {
-            return None;
+    /// Returns its name in the result, and the columns that it shows.
+    fn column(self, query: &str) -> Alias<'_> {
+        let whole = &query[self.expression.start..self.last.end];
+        if whole.len() > MAX_BYTES {
+            return Alias::default();
         }
-        let columns = shown_columns(selected(expression));
-        (!columns.is_empty()).then_some(Alias { name, columns })
+        let expression = &query[self.expression];
+        let name = query[self.last].trim_matches(['\'', '"', '`', '[', ']']);
+        let has_name = name.starts_with(is_in_name);
+        let is_renamed =
+            has_name && expression.ends_with(|last: char| is_in_name(last) || ")'\"`]".contains(last));
+        let is_column = has_name && (expression.is_empty() || expression.ends_with('.'));
+        let columns = shown_columns(selected(if is_renamed { expression } else { whole }));
+        Alias { name: if is_renamed || is_column { name } else { "" }, columns }
+    }
+}
+
+/// A query or a subquery, as far as it has been read.
+#[derive(Default)]
+struct Query<'q> {
+    /// `None` outside a list of columns.
+    item: Option<Item>,
+    position: usize,
+    /// The names in its first list. The later lists of a `UNION` get them too.
+    names: Vec<&'q str>,
+    is_union: bool,
+}
+
+impl<'q> Query<'q> {
+    fn end_item(&mut self, query: &'q str) -> Option<Alias<'q>> {
+        let Alias { name, columns } = self.item.take()?.column(query);
+        if !self.is_union {
+            self.names.truncate(self.position);
+            self.names.push(name);
+        }
+        let name = self.names.get(self.position).copied().unwrap_or_default();
+        self.position += 1;
+        (!name.is_empty() && !columns.is_empty()).then_some(Alias { name, columns })
     }
 }
 
@@ -102,31 +127,35 @@ fn selected(expression: &str) -> &str {
     }
 }
 
-/// Returns the aliases of a query and its subqueries. Any other text has none. Time is linear.
+/// Returns the named columns of a query and its subqueries. Any other text has none. Time is linear.
 #[must_use]
 pub fn aliases_in(query: &str) -> Vec<Alias<'_>> {
     let mut aliases = Vec::new();
-    // `None` outside a list of columns.
-    let mut item: Option<Item> = None;
-    let mut outer_items = Vec::new();
+    let mut open = Query::default();
+    let mut outer = Vec::new();
     for token in (Tokens { query, at: 0 }) {
         let word = &query[token.clone()];
-        let begins_item = is_among(&OPENERS, word) || (word == "," && item.is_some());
+        let begins_list = is_among(&OPENERS, word);
+        let begins_item = begins_list || (word == "," && open.item.is_some());
         if begins_item || matches!(word, ")" | ";") || is_among(&CLOSERS, word) {
-            aliases.extend(item.take().and_then(|item| item.alias(query)));
+            aliases.extend(open.end_item(query));
         }
         if word == ")" {
-            item = outer_items.pop().flatten();
+            open = outer.pop().unwrap_or_default();
         }
-        if let Some(item) = &mut item {
+        if let Some(item) = &mut open.item {
             item.push(query, token);
         }
-        if word == "(" {
-            outer_items.push(item.take());
-        } else if begins_item {
-            item = Some(Item::default());
+        if begins_list {
+            open.position = 0;
+        }
+        match word {
+            "(" => outer.push(take(&mut open)),
+            ";" => open = Query::default(),
+            _ if begins_item => open.item = Some(Item::default()),
+            _ => open.is_union |= word.eq_ignore_ascii_case("union"),
         }
     }
-    aliases.extend(item.and_then(|item| item.alias(query)));
+    aliases.extend(open.end_item(query));
     aliases
 }

@@ -240,8 +240,8 @@ impl<'d> Evidence<'d> {
             let known: HashSet<_> = self.parts.iter().map(|part| part.span.clone()).collect();
             self.parts.extend(base.parts.into_iter().filter(|part| !known.contains(&part.span)));
         }
-        parts::assign_records(self.parts, length, findings);
         qualifier::assign(self.qualified, findings);
+        parts::assign_records(self.parts, length, findings);
         let fields = self.layout.rows().chain(self.fields).collect();
         self.layout.assign(findings);
         staff::assign(findings);

@@ -42,6 +42,8 @@ pub struct Finding {
     /// The record's bytes, counted as `span` is; empty in a stream's running text, and in a table that is written by columns
     /// or has a row for each id and field.
     pub record_span: Range<usize>,
+    /// The record around its own, if the value may be that person's: her card in her order for somebody else.
+    pub outer_record: Option<u32>,
     /// Whether its key says that it belongs to somebody else whom the record names, as `manager_email` does.
     pub is_third_party: bool,
     /// Whether its record has one value of each type, each in a field of its own, and no sign of a second person.

@@ -362,6 +362,7 @@ impl Visitor for Locate<'_> {
                 rule: hit.rule,
                 record: 0,
                 record_span: 0..0,
+                outer_record: None,
                 is_third_party: false,
                 is_surname: false,
                 is_of_one_person: false,

@@ -3,6 +3,7 @@
 //! The first pass notes the containers that may be records. Which of them are depends on the findings: a list in a person's record holds her
 //! details, unless its items are other people.
 
+mod outer_records;
 mod relations;
 
 use std::{cmp::Reverse, collections::BTreeMap, ops::Range};
@@ -169,8 +170,10 @@ pub(crate) fn assign_records(parts: Vec<Part>, length: usize, findings: &mut [Fi
     let enclosing = tree.build(parts, length, findings);
     tree.sum();
     let belongings = tree.belongings();
+    let outer_records = outer_records::of(&tree, &belongings, &enclosing, findings);
     let spans: Vec<_> = tree.nodes.into_iter().map(|node| node.part.span).collect();
-    for (finding, innermost) in findings.iter_mut().zip(enclosing) {
+    for ((finding, innermost), outer_record) in findings.iter_mut().zip(enclosing).zip(outer_records) {
+        finding.outer_record = outer_record;
         let Belonging { head, row, is_third_party, .. } = belongings[innermost];
         finding.record = u32::try_from(row.unwrap_or(head)).unwrap_or(u32::MAX - 1);
         finding.record_span = if row.is_some() { 0..0 } else { spans[head].clone() };

@@ -50,7 +50,7 @@ const OWN: [&str; 42] = [
 ];
 
 /// What a value's key says about whose it is.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash)]
 pub enum Qualifier {
     /// Nothing.
     #[default]

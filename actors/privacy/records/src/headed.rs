@@ -56,6 +56,7 @@ fn in_lines<'t>(input: Input<'t, '_>) -> Vec<Answer<'t>> {
     for end in memchr::memchr_iter(b'\n', text.as_bytes()) {
         let line = &text[std::mem::replace(&mut start, end + 1)..end];
         let below = &text[end + 1..];
+        answers.extend(listed_secrets(input, line, end + 1));
         if let Some(label) = label_in(line, below)
             && input.vocabulary.knows(label)
             && let Some(value) = value_below(label, below)
@@ -64,6 +65,24 @@ fn in_lines<'t>(input: Input<'t, '_>) -> Vec<Answer<'t>> {
             let at = text.len() - below.trim_ascii_start().len();
             answers.push(Answer { label, span: at..at + value.len(), escapes: Escapes::None });
         }
+    }
+    answers
+}
+
+/// Returns the words that stand, one in each line from `start` on, below a label such as `Recovery codes:`.
+fn listed_secrets<'t>(input: Input<'t, '_>, line: &'t str, mut start: usize) -> Vec<Answer<'t>> {
+    let mut answers = Vec::new();
+    let Some(label) = line.trim_ascii_end().strip_suffix(':') else { return answers };
+    if label.len() > MAX_LABEL_BYTES || !label.ends_with('s') || !input.vocabulary.is_secret(label) {
+        return answers;
+    }
+    for line in input.text[start..].split_inclusive('\n') {
+        let word = line.trim_ascii_end();
+        if word.contains([' ', '\t', ':', '=']) || !word.contains(char::is_numeric) {
+            break;
+        }
+        answers.push(Answer { label, span: start..start + word.len(), escapes: Escapes::None });
+        start += line.len();
     }
     answers
 }

@@ -23,6 +23,9 @@ const GROUPS: [&str; 22] = [
     "office", "offices", "headquarters", "hq", "division", "dept", "region", "warehouse", "engineering", "marketing", "finance", "accounting",
     "operations", "resources", "management", "employees", "contractors", "interns", "volunteers", "members", "abteilung", "niederlassung",
 ];
+#[rustfmt::skip]
+const ALGORITHMS: [&str; 11] = ["md5", "sha1", "sha256", "sha-256", "sha512", "bcrypt", "argon2", "argon2id", "pbkdf2", "aes256", "base64"];
+const WIDGETS: [&str; 7] = ["Input", "Widget", "Icon", "Validator", "-input", "-widget", "-icon"];
 /// These begin an error's reason: `invalid address: missing street`.
 const COMPLAINTS: [&str; 5] = ["missing", "invalid", "unknown", "must", "cannot"];
 /// Roles that programs have as well as people.
@@ -49,7 +52,13 @@ pub fn is_instruction(value: &str) -> bool {
     matches!(
         value,
         "asc" | "desc" | "ASC" | "DESC" | "mask" | "redact" | "drop" | "hash" | "encrypt" | "tokenize"
-    )
+    ) || is_among(&ALGORITHMS, value)
+}
+
+/// Returns whether a value names a form's widget or its class: `PasswordInput`, `signup-password-input`.
+pub fn is_widget(value: &str) -> bool {
+    let is_name = value.bytes().all(|byte| byte.is_ascii_alphabetic() || byte == b'-');
+    is_name && WIDGETS.iter().any(|ending| value.len() > ending.len() && value.ends_with(ending))
 }
 
 /// Returns whether a value shows a form where digits go: `(999) 999-9999`.

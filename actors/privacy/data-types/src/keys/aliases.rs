@@ -24,7 +24,7 @@ impl Keys {
         for alias in (0..MAX_RENAMINGS).flat_map(|_| &aliases) {
             let name = alias.name.to_lowercase();
             let column = alias.columns.iter().find_map(|column| {
-                let own = || self.hides(&name, column).then(|| (*column).to_owned());
+                let own = || self.is_sensitive(column).then(|| (*column).to_owned());
                 found.get(&column.to_lowercase()).cloned().or_else(own)
             });
             if let Some(column) = column
@@ -33,7 +33,13 @@ impl Keys {
                 found.entry(name).or_insert(column);
             }
         }
+        found.retain(|alias, column| self.hides(alias, column));
         found
+    }
+
+    fn is_sensitive(&self, column: &str) -> bool {
+        let key = self.read(column.as_bytes());
+        !key.rules.is_empty() && key.role != Role::Person
     }
 
     /// Returns whether a column has a type that its alias doesn't give.
@@ -42,7 +48,7 @@ impl Keys {
         let alias = self.read(alias.as_bytes());
         let Some(rule) = column.rules.first() else { return false };
         let has_type = alias.rules.first().is_some_and(|own| own.data_type == rule.data_type);
-        column.role != Role::Person && (!has_type || alias.role == Role::Person)
+        !has_type || alias.role == Role::Person
     }
 
     /// Returns the keys for the answer to a query, with what [`Keys::aliases_in`] has found in it.

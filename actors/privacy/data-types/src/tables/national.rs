@@ -81,12 +81,12 @@ pub(super) static ROWS: &[Row] = &[
     id("PASSPORT_NUMBER", "a passport number", ANY_NUMBER).check(is_long).named("passport|reisepass|passeport|pasaporte")
         .examples(&["Passport no. «C01X0047»", "passport renewed in 2024"]),
     id("NATIONAL_ID", "a national identity number", ANY_NUMBER).check(is_long).context("national id|national identity|identity card|government id|citizen id|personalausweis")
-        .fields("national id|national identity|identity card|government id|citizen id|personalausweis|id card|residence permit")
+        .fields("national id|natl id|national identity|identity card|government id|citizen id|personalausweis|id card|residence permit")
         .weak_fields("id number|id no|id num|id nr|identity number|identity no|identification number|identification no|personal number|\
             personal id number|document number|document no|rg")
         .examples(&["national_id: «AB-1234567»", "id: AB-1234567"]),
     // Germany's number of social insurance has a letter among its groups.
     id("NATIONAL_ID", "", r"\d\d \d{6} [A-Z] \d\d ?\d").fields("national id").examples(&["SV-Nummer: «12 040571 K 013»"]),
-    id("TAX_ID", "a tax number", ANY_NUMBER).check(is_long).named("tax id|taxpayer id|tax number|tax no|tax identification")
+    id("TAX_ID", "a tax number", ANY_NUMBER).check(is_long).named("tax id|tax ref|taxpayer id|tax number|tax no|tax identification")
         .examples(&["taxId=«12-3456789»", "tax: 123456"]),
 ];

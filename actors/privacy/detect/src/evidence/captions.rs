@@ -9,7 +9,7 @@ use aesp_values::{
     captions::{
         MAX_CAPTION_BYTES, begins_sentence, is_button, is_column_number, is_column_type, is_complaint,
         is_group, is_hint, is_input_mask, is_instruction, is_program, is_secret_column, is_selector,
-        is_update_mode, names_kubernetes_secret,
+        is_update_mode, is_widget, names_kubernetes_secret,
     },
     key_words::words,
     plausible, validation,
@@ -44,6 +44,7 @@ pub(super) fn is_caption(keys: &Keys, key: Key<'_>, name: &str, value: &str, for
     let holds_secret = is_variable && rule.data_type.is_secret();
     if is_column_type(value)
         || (!holds_secret && is_instruction(value))
+        || (!holds_secret && is_widget(value))
         || is_version(rule, value)
         || (form == Form::Literal && !rule.data_type.is_secret() && is_input_mask(value))
         || (!rule.data_type.is_secret() && (is_column_number(value) || is_numbered_column(keys, rule, value)))

@@ -126,3 +126,12 @@ fn a_selector_and_a_mode_are_no_passwords() {
         "user:\n  update_password: on_create\n  password: «PASSWORD on_create»\n",
     ]);
 }
+
+#[test]
+fn an_algorithm_and_a_widget_are_no_values() {
+    check_texts(&[
+        "columns:\n  password: sha256\n  ssn: sha256\n",
+        r#"widgets = {"password": "PasswordInput", "last_name": "TextInput"}"#,
+        "const ids = { password: 'signup-password-input' };",
+    ]);
+}

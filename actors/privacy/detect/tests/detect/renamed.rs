@@ -30,6 +30,10 @@ fn an_alias_is_found_however_it_is_written() {
         assert_eq!(aliases(&format!("SELECT {item}, sum(total) spent FROM c")), ["who=last_name"], "{item}");
     }
     assert_eq!(aliases("select n as m from (select dob as n from c)"), ["m=dob", "n=dob"]);
+    for first in ["'firm' AS kind, company AS party", "'Total', s.party"] {
+        let query = format!("SELECT {first} FROM s UNION ALL SELECT 'customer', upper(last_name) FROM c");
+        assert_eq!(aliases(&query), ["party=last_name"], "{query}");
+    }
     assert_eq!(aliases("DELETE FROM c RETURNING password AS p;"), ["p=password"]);
 }
 
@@ -42,6 +46,8 @@ fn what_shows_no_sensitive_value_is_no_alias() {
         "SELECT p.name AS product, last_name, c.dob, last_name AS surname FROM c",
         "SELECT 'last_name AS who' AS label FROM last_name who",
         "SELECT last_name AS text, dob AS type FROM c",
+        "SELECT last_name FROM c UNION SELECT dob FROM c",
+        "SELECT company FROM s; SELECT last_name FROM c",
         "Please select the phone number, and the password field",
     ] {
         assert_eq!(aliases(query), [""; 0], "{query}");

@@ -46,3 +46,18 @@ fn surnames_are_known_by_their_columns_in_administrations() {
         check_texts(&[&format!("id;{heading}\n1;«PERSON Aubry»\n2;«PERSON Marchal»\n")]);
     }
 }
+
+#[test]
+fn a_secret_may_stand_below_its_key() {
+    check_texts(&[
+        "region = \"eu-west-1\"\ndb_password = <<EOT\n«PASSWORD Sommer-2024-xY»\nEOT\n",
+        "Passwords:\n«PASSWORD Sommer-2024-xY»\n«PASSWORD Winter-2025-zQ»\nDone\n",
+    ]);
+}
+
+#[test]
+fn a_payroll_abbreviates_its_headings() {
+    check_texts(&[
+        "id,Bank Acct,Checking Account,Natl ID\n1,«US_BANK_NUMBER 55779911»,«US_BANK_NUMBER 55779912»,«NATIONAL_ID AB-1234567»\n",
+    ]);
+}

@@ -26,7 +26,7 @@ pub(super) fn classify(line: &str) -> Line {
     let line = line.trim_ascii();
     let head = &line[..line.floor_char_boundary(HEAD_BYTES)];
     let Some(&last) = line.as_bytes().last() else { return Line::Either };
-    if is_unpacking(head) {
+    if is_unpacking(head) || opens_heredoc(head) {
         return CODE;
     }
     let first = line.as_bytes()[0];
@@ -42,6 +42,12 @@ pub(super) fn classify(line: &str) -> Line {
         .or_else(|| is_sql(word, rest).then_some(Line::Code(Language::Sql)))
         .or_else(|| by_statement(head, last))
         .unwrap_or_else(|| by_end(head, last))
+}
+
+/// Returns whether a line assigns a here-document, as Terraform's variables do: `key = <<EOT`.
+fn opens_heredoc(line: &str) -> bool {
+    let before = line.trim_end_matches(|sign: char| sign.is_ascii_uppercase());
+    before.len() < line.len() && before.trim_end_matches('-').ends_with(" = <<")
 }
 
 /// Returns whether a line of code opens a type or a signature, whose members look like data: `lastName: PersonName`.

@@ -1,0 +1,45 @@
+//! Her values in the items of her lists that name somebody else.
+
+use super::*;
+
+const ADA: &str = "ada@example.org";
+const PIET: &str = "piet@example.org";
+const CARD: &str = "5105 1051 0510 5100";
+
+/// Returns whether each value of the item, by its pointer, can still be reversed after her erasure.
+async fn remains<const N: usize>(list: &str, item: &Value, pointers: [&str; N]) -> [bool; N] {
+    let fixture = Fixture::new().await;
+    let tokens =
+        fixture.tokenized(SESSION, &json!({ "name": "Ada Byron", "email": ADA, list: [item] })).await;
+    fixture.erase(ADA).await.unwrap();
+    let mut remains = [false; N];
+    for (remain, pointer) in remains.iter_mut().zip(pointers) {
+        *remain = fixture.reverses(SESSION, tokens[list][0].pointer(pointer).unwrap()).await;
+    }
+    remains
+}
+
+#[tokio::test]
+async fn her_card_in_an_order_for_somebody_else_is_erased_with_her() {
+    let gift = json!({
+        "card_number": CARD,
+        "billing_address": { "street": "Ring 5" },
+        "recipient_name": "Piet Haverkorn",
+        "recipient_email": PIET,
+        "recipient_phone": "+44 20 7946 0958",
+    });
+    let pointers = ["/card_number", "/billing_address/street", "/recipient_email", "/recipient_phone"];
+    assert_eq!(remains("orders", &gift, pointers).await, [false, false, true, true]);
+
+    let parcel = json!({ "card_number": CARD, "ship_to": { "name": "Piet Haverkorn", "street": "Hof 2" } });
+    assert_eq!(remains("orders", &parcel, ["/card_number", "/ship_to/street"]).await, [false, true]);
+
+    let job = json!({ "ssn": "536-90-4377", "reference": { "name": "Piet Haverkorn", "email": PIET } });
+    assert_eq!(remains("employment", &job, ["/ssn", "/reference/email"]).await, [false, true]);
+}
+
+#[tokio::test]
+async fn an_item_that_is_another_person_keeps_his_values() {
+    let friend = json!({ "name": "Piet Haverkorn", "email": PIET, "card_number": CARD });
+    assert_eq!(remains("friends", &friend, ["/card_number", "/name"]).await, [true, true]);
+}
