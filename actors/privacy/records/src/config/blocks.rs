@@ -329,7 +329,9 @@ fn counts_on(first: &str, last: &str, key: &str) -> bool {
     fn digits(key: &str) -> impl Iterator<Item = u8> {
         key.bytes().filter(u8::is_ascii_digit)
     }
-    digits(first).next().is_some()
+    // Dotted keys are grouped by their prefixes.
+    !key.contains('.')
+        && digits(first).next().is_some()
         && letters(first).eq(letters(key))
         && digits(first).eq(digits(last))
         && first != last
