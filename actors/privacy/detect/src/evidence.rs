@@ -9,6 +9,7 @@ mod captions;
 mod cells;
 mod certainty;
 mod contacts;
+mod declared;
 mod details;
 mod document_numbers;
 mod doubts;

@@ -17,7 +17,7 @@ use aesp_values::postal;
 use super::{
     Evidence,
     accounts::Accounts,
-    aliases, details,
+    aliases, declared, details,
     names::{self, Name},
     scope::{IN_DEPARTMENT, PERSONAL_KEY, PERSONAL_NULL, Scope, THING},
     unlisted, values,
@@ -53,7 +53,7 @@ impl Ordinary {
             shows |= PERSONAL_NULL;
         }
         let is_field = name.key.is_field();
-        let has_own_rule = values::may_declare(text) || Accounts::is_login(text);
+        let has_own_rule = declared::may_declare(text) || Accounts::is_login(text);
         (!is_special).then_some(Self { role: name.key.role, uses: name.uses, shows, has_own_rule, is_field })
     }
 }
@@ -114,7 +114,7 @@ impl<'d> Evidence<'d> {
     #[inline]
     fn is_harmless(&mut self, ordinary: Ordinary, name: &str, text: &str) -> bool {
         let bytes = text.as_bytes();
-        if ordinary.has_own_rule && values::is_declared_by_name(name, text) {
+        if ordinary.has_own_rule && declared::is_declared_by_name(name, text) {
             return false;
         }
         if self.detector.remembered.is_some() && aliases::is_day(text) {

@@ -6,12 +6,7 @@ use aesp_data_types::{
     keys::{Key, Role, Stem},
     rule::{Rule, is_among},
 };
-use aesp_decode::{
-    classes::Classes,
-    decorations,
-    json::Leaf,
-    words::{is_base64, without_zero_fraction},
-};
+use aesp_decode::{classes::Classes, decorations, json::Leaf, words::without_zero_fraction};
 use aesp_records::Form;
 use aesp_values::{
     captions, everyday, mailbox,
@@ -24,18 +19,13 @@ use super::{
     Evidence, contacts, document_numbers,
     doubts::Kind,
     goods,
-    scope::{
-        ADDRESS, BORN, IN_DEPARTMENT, IN_SHOP, MEDIA, NAMED, NAMES_PERSON, PERSONAL, RESOURCE, SUPPLIED,
-        Scope,
-    },
-    typed_records,
+    scope::{ADDRESS, BORN, IN_DEPARTMENT, IN_SHOP, NAMED, NAMES_PERSON, PERSONAL, SUPPLIED, Scope},
     unlisted::{self, Candidate},
     unusual::is_literal,
 };
 use crate::{
     Error, Place,
     addresses::linked_address,
-    blobs::{self, Content},
     hit::{Basis, Hit, resolve},
     labels::Labels,
     rule_names,
@@ -365,54 +355,6 @@ impl<'d> Evidence<'d> {
         self.doubt(scope, Hit::new(start, end, &rule.data_type, ODD, Basis::Surroundings), kind, leaf);
     }
 
-    /// Adds what the schema or the document's own format says.
-    #[inline]
-    fn declared(&mut self, scope: &mut Scope<'d>, leaf: &Leaf<'_>) {
-        let text = leaf.text;
-        let builtin = self.detector.builtin;
-        let whole = |data_type, rule| Hit::new(0, text.len(), data_type, 1.0, Basis::Surroundings).by(rule);
-        match (scope.declared, leaf.name()) {
-            (Declared::Type(data_type), _) if !text.trim().is_empty() && !is_masked(text) => {
-                self.scratch.push(whole(data_type, rule_names::SCHEMA));
-            }
-            (Declared::Secrets, _) if plausible::password(text) && !is_masked(text) => {
-                // A key such as `password` knows the type better.
-                self.scratch
-                    .push(Hit { confidence: ODD, ..whole(&builtin.secret, rule_names::KUBERNETES_SECRET) });
-            }
-            (_, "reference") if refers_to_person(text) => scope.shows |= NAMES_PERSON,
-            (_, name) if typed_records::is_display(name) => self.displayed_name(scope, leaf),
-            _ if leaf.place == Place::Number || leaf.written.is_some() => {}
-            (Declared::Base64, _) | (_, "data" | "blob") => self.blob(scope, leaf),
-            (_, name) if blobs::may_be_blob(name, text) => self.blob(scope, leaf),
-            (_, "type") if matches!(text, "image" | "audio") => scope.shows |= MEDIA,
-            (_, "code") => self.signs.note_code(text),
-            (_, "uri") => scope.shows |= RESOURCE,
-            (_, name) => scope.shows |= typed_records::shown_by(name, text),
-        }
-    }
-
-    /// Judges a string that its name or the schema calls encoded.
-    fn blob(&mut self, scope: &mut Scope<'d>, leaf: &Leaf<'_>) {
-        self.may_have_blob = true;
-        let content =
-            self.opened.as_ref().map_or(Content::Other, |opened| opened.content_at(leaf.in_input(0)));
-        if matches!(content, Content::Decoded | Content::Inside) && matches!(scope.declared, Declared::Base64)
-        {
-            scope.declared = Declared::Nothing;
-        }
-        let binary = Hit::new(0, leaf.text.len(), &self.detector.builtin.binary, 1.0, Basis::Form);
-        let binary = binary.by(rule_names::BINARY);
-        match (content, scope.declared, leaf.name()) {
-            (Content::Unreadable, ..) => self.scratch.push(binary),
-            _ if content == Content::Decoded || !is_encoded(leaf.text) => {}
-            (_, Declared::Base64, _) => self.scratch.push(binary),
-            (_, _, "data") => self.doubt(scope, binary, Kind::Binary(MEDIA), leaf),
-            (_, _, "blob") => self.doubt(scope, binary, Kind::Binary(RESOURCE), leaf),
-            _ => {}
-        }
-    }
-
     /// Notes what the hits that are the value itself say about its record and its column.
     fn show(&mut self, scope: &mut Scope<'d>, key: Key<'d>, leaf: &Leaf<'_>) {
         let text = leaf.text;
@@ -464,28 +406,6 @@ fn is_address_of_one_word(rule: &Rule, value: &Leaf<'_>) -> bool {
     rule.row.fields.starts_with("address|") && value.form() == Form::Data && unlisted::may_be_name(value.text)
 }
 
-/// Returns whether [`is_declared_by_name`] holds for any string of a member.
-pub(super) fn may_declare(name: &str) -> bool {
-    is_declared_by_name(name, "") || blobs::may_name_blob(name) || typed_records::is_kind(name)
-}
-
-/// Returns whether [`Evidence::declared`] acts on a string that has no schema.
-#[inline]
-pub(super) fn is_declared_by_name(name: &str, text: &str) -> bool {
-    matches!((name, text), ("data" | "blob" | "code" | "uri" | "reference", _) | ("type", "image" | "audio"))
-        || blobs::may_be_blob(name, text)
-        || typed_records::is_display(name)
-        || typed_records::shown_by(name, text) != 0
-}
-
-/// Returns whether a reference of FHIR leads to a person, whose name its `display` then is.
-fn refers_to_person(reference: &str) -> bool {
-    reference
-        .rsplit('/')
-        .skip(1)
-        .any(|part| matches!(part, "Patient" | "Practitioner" | "RelatedPerson" | "Person"))
-}
-
 /// Returns whether a text may be a mistyped card number, IBAN or the like.
 #[inline]
 pub(super) fn is_long_number(text: &str) -> bool {
@@ -493,14 +413,4 @@ pub(super) fn is_long_number(text: &str) -> bool {
     (MIN_DIGITS..=MAX_ODD_BYTES).contains(&text.len())
         && text.bytes().all(is_sign)
         && text.bytes().filter(u8::is_ascii_digit).count() >= MIN_DIGITS.max(text.len() / 2)
-}
-
-fn is_encoded(text: &str) -> bool {
-    let content = text.trim_ascii_end().trim_end_matches('=');
-    let lines = content.lines();
-    let length: usize = lines.clone().map(str::len).sum();
-    // Words on lines of their own are not base64, whose lines are long.
-    let is_line = |line: &str| line.bytes().all(is_base64);
-    let is_wrapped = lines.clone().rev().skip(1).all(|line| line.len() >= 60);
-    length > 1 && length % 4 != 1 && is_wrapped && lines.clone().all(is_line)
 }
