@@ -188,3 +188,16 @@ fn classes_icons_and_aggregations_are_code() {
         "import pandas as pd\nout = df.agg({\"last_name\": \"first\", \"first_name\": \"count\"})\n",
     ]);
 }
+
+#[test]
+fn what_a_browser_script_types_has_the_key_of_its_field() {
+    check(&[
+        "### Ran Playwright code\n```js\nawait page.getByRole('textbox', { name: 'Last name *', exact: true }).fill('«PERSON Polglase»');\nawait page.getByRole('textbox', { name: 'Search' }).fill('Blue Shoes');\n```\n",
+        "await page.getByLabel('Password').fill('«PASSWORD Heron-77x»');\n",
+        "driver.find_element(By.XPATH, \"//input[@name='last_name']\").send_keys(\"«PERSON Polglase»\")\n",
+        "driver.findElement(By.id(\"password\")).sendKeys(\"«PASSWORD Heron-77x»\");\n",
+        "import time\npassword_input.send_keys(\"«PASSWORD Heron-77x»\")\npassword_input.send_keys(Keys.RETURN)\n",
+        "cy.get('input[type=\"password\"]')\n  .type('«PASSWORD Heron-77x»', { log: false });\n",
+        "cy.get('#password').clear();\ncy.focused().type('Heron-77x');\n",
+    ]);
+}

@@ -4,6 +4,7 @@ mod brackets;
 mod calls;
 mod clause;
 mod constants;
+mod form_fields;
 mod statements;
 #[cfg(test)]
 #[path = "../../tests/unit/source.rs"]
@@ -111,6 +112,8 @@ struct Frame<'t> {
     commas: usize,
     /// The string that is its first item.
     first: Option<&'t str>,
+    /// The last short string of its statement, also in an inner bracket.
+    last_string: Option<&'t str>,
     /// What a `default` in it is the value of.
     subject: Option<&'t str>,
     /// The names that its next items are assigned to.
@@ -121,6 +124,7 @@ impl Frame<'_> {
     fn end_statement(&mut self) {
         self.clause = Clause::default();
         self.targets = Targets::default();
+        self.last_string = None;
     }
 
     /// Returns whether its values belong to a container of their own.
@@ -253,6 +257,7 @@ impl<'t> Reader<'t, '_, '_> {
         if self.frame.clause.length == 0 && self.frame.commas == 0 {
             self.frame.first = name;
         }
+        self.frame.last_string = name;
         self.frame.clause.set_name(name, true);
     }
 

@@ -11,6 +11,7 @@ use super::{
     Frame, Items, Reader,
     calls::{Call, call, callee},
     clause::Clause,
+    form_fields,
 };
 use crate::code::unpacking::Unpacking;
 
@@ -95,7 +96,11 @@ impl<'t> Reader<'t, '_, '_> {
         let clause = self.frame.clause;
         let knows = |key: &str| self.input.vocabulary.knows(key);
         let sole = |key| Frame { items: Items::Sole, clause: Clause::of(key), ..frame };
-        match call(callee(text, opener)) {
+        let callee = callee(text, opener);
+        if let Some(field) = form_fields::typed_into(callee, self.frame.last_string, knows) {
+            return Frame { clause: Clause::of(Some(field)), ..frame };
+        }
+        match call(callee) {
             Call::Wraps => sole(clause.target),
             Call::Date => {
                 let end = run_end(text.as_bytes(), opener + 1, |byte| {
@@ -140,6 +145,7 @@ impl<'t> Reader<'t, '_, '_> {
         if inner.is_container() {
             self.nesting.pop(end);
         }
+        self.frame.last_string = inner.last_string.or(self.frame.last_string);
         let clause = &mut self.frame.clause;
         let is_conversion = clause
             .name
