@@ -115,6 +115,19 @@ fn blocks_rows_and_cards_are_records() {
             "<all><c><email>a@x.org</email><cards><card>5555555555554444</card></cards></c><c><email>b@x.org</email></c></all>",
             "aab",
         ),
+        (
+            "users:\n  - email: a@x.org\n    roles:\n      - admin\n  # - email: b@x.org\n  #   dob: 1971-01-05\n",
+            "abc",
+        ),
+        (
+            "<all><surname>Renner</surname><email>a@x.org</email><surname>Quill</surname><email>b@x.org</email></all>",
+            "aabb",
+        ),
+        ("<c><email>a@x.org</email><email>b@x.org</email><surname>Renner</surname></c>", "aaa"),
+        (
+            "<c><phone>555 0132</phone><type>home</type><phone>555 0133</phone><type>work</type><email>a@x.org</email></c>",
+            "aaa",
+        ),
         (&(card("Ada") + &card("Bo")), "aaabbb"),
     ];
     check(&cases, |text| json!({ "content": [{ "type": "text", "text": text }] }).to_string());

@@ -69,7 +69,37 @@ impl<'t> Elements<'_, 't, '_> {
     /// Writes an element's children. `label` is the key of those that only hold a value.
     fn children(&mut self, parent: usize, label: Option<&'t str>) {
         let tree = self.tree;
-        let mut children = tree.elements(parent).peekable();
+        let siblings = Vec::from_iter(tree.elements(parent));
+        let Some(length) = self.row_length(&siblings) else {
+            return self.members(&siblings, parent, label);
+        };
+        self.writer.open(None, Container::List, tree.nodes[siblings[0]].span.start);
+        let mut end = 0;
+        for row in siblings.chunks(length) {
+            self.writer.open(None, Container::Record, tree.nodes[row[0]].span.start);
+            self.members(row, parent, label);
+            end = tree.nodes[row[row.len() - 1]].span.end;
+            self.writer.close(end);
+        }
+        self.writer.close(end);
+    }
+
+    /// Returns how many elements make a record, if all repeat one sequence with several known keys: records without an element around each.
+    fn row_length(&self, siblings: &[usize]) -> Option<usize> {
+        let node = |index: &usize| &self.tree.nodes[*index];
+        let first = node(siblings.first()?);
+        let length = 1 + siblings[1..].iter().position(|index| node(index).tag == first.tag)?;
+        let is_whole = siblings.len().is_multiple_of(length);
+        let repeats =
+            || siblings.iter().zip(&siblings[length..]).all(|(one, next)| node(one).tag == node(next).tag);
+        let known = siblings[..length].iter().filter(|index| self.writer.knows(node(index).name()));
+        (length > 1 && is_whole && first.kind == Kind::Data && repeats() && known.count() > 1)
+            .then_some(length)
+    }
+
+    fn members(&mut self, siblings: &[usize], parent: usize, label: Option<&'t str>) {
+        let tree = self.tree;
+        let mut children = siblings.iter().copied().peekable();
         let mut list_key = None;
         let mut list_end = 0;
         let mut preceding_key = None;

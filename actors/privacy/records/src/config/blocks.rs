@@ -113,6 +113,18 @@ impl<'t, 'r> Blocks<'t, 'r> {
         }
     }
 
+    /// Ends a list's item, if a comment begins like it: the next item, commented out.
+    pub(super) fn end_item_before(&mut self, comment: &str) {
+        let Some(item) = comment.trim_start_matches(['#', ' ']).strip_prefix("- ") else { return };
+        let Some((key, _)) = item.split_once(':') else { return };
+        let is_alike = |record: &Record<'_>| record.bullet.is_some() && record.first_key == Some(key);
+        let has_item = |block: &Block<'_>| block.record.as_ref().is_some_and(is_alike);
+        if self.stack.iter().any(has_item) {
+            self.pop_while(|block| !has_item(block));
+            self.close_record();
+        }
+    }
+
     /// Ends the outermost record.
     pub(super) fn separate(&mut self) {
         self.pop_while(|_| true);

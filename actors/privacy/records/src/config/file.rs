@@ -91,6 +91,7 @@ impl<'t, 'r> Reader<'t, 'r> {
         }
         if line.kind == Kind::Comment {
             self.heading(&line);
+            self.blocks.end_item_before(&self.input.text[line.content..line.end]);
         }
         let is_read = line.kind == Kind::Content && self.content(&line);
         if is_read {
