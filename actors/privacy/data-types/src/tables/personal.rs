@@ -120,6 +120,9 @@ pub(super) static ROWS: &[Row] = &[
     row("CREDIT_CARD", "", CARD).at("%B").alone(0.9, r"%B(?<v>\d{13,19})\^(?<r>)").check(checksums::card).examples(&["%B«4539148803436467»^BYRON/ADA^2912101"]),
     row("CARD_SECURITY_CODE", "a card's security code", CARD_DETAIL).shape(r"\b\d{3,4}").named("cvv|cvc|cvv2|cvc2|card security code")
         .examples(&["CVV «123»", "cvc_check: 123"]),
+    row("CARD_SECURITY_CODE", "", CARD_DETAIL).shape(r"\b\d{3,4}")
+        .fields("csc|cvn|cvd|cv2|ccv|card verification code|card verification value|card verification number|kartenprüfnummer|cryptogramme visuel")
+        .examples(&["CSC: «123»", "csc 123"]),
     row("CARD_EXPIRY", "a card's expiry date", CARD_DETAIL).shape(r"\b[01]\d ?[/-] ?(?:20)?\d\d")
         .fields("card expiry|card expiration|card exp|cc exp|card expiry date|card expiration date").examples(&["card_expiry: «12/28»", "expiry: 12/28"]),
     row("IBAN_CODE", "an IBAN", IDENTIFIER).check(checksums::iban).fields("iban")

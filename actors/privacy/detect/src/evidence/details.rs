@@ -1,4 +1,4 @@
-//! Finds a postal address beside a person, an expiry beside a card, and a hidden name, where no key gives their type.
+//! Finds a postal address beside a person, an expiry or security code beside a card, and a hidden name, where no key gives their type.
 
 use std::sync::Arc;
 
@@ -24,6 +24,7 @@ use crate::{
 };
 
 const EXPIRY_WORDS: [&str; 7] = ["exp", "expiry", "expiration", "expires", "expdate", "valid", "ablaufdatum"];
+const SECURITY_WORDS: [&str; 5] = ["sec", "security", "verification", "card", "cc"];
 /// Keys that mean something of their own, and that queries also give to any column.
 const ALIASES: [&str; 4] = ["label", "value", "key", "item"];
 
@@ -42,6 +43,20 @@ fn is_month_of_expiry(name: &str, value: &str) -> bool {
         && words(name).any(|word| is_among(&EXPIRY_WORDS, word))
 }
 
+/// Returns whether a key, such as `Sec Code`, names a card's security code if there is a card.
+pub(super) fn names_security_code(name: &str) -> bool {
+    let is_code = words(name).last().is_some_and(|word| word.eq_ignore_ascii_case("code"));
+    name.eq_ignore_ascii_case("cid") || (is_code && words(name).any(|word| is_among(&SECURITY_WORDS, word)))
+}
+
+#[inline]
+pub(super) fn is_security_code(name: &str, value: &str, parent: Key<'_>) -> bool {
+    let is_in_card = || parent.rules.first().is_some_and(|rule| rule.row.name == "CREDIT_CARD");
+    matches!(value.len(), 3 | 4)
+        && plausible::is_digits(value)
+        && (names_security_code(name) || (name.eq_ignore_ascii_case("code") && is_in_card()))
+}
+
 /// Returns whether a key is `home` alone, which may as well have a path, a phone number or a team.
 #[inline]
 pub(super) fn is_home(key: Key<'_>, name: &str) -> bool {
@@ -53,8 +68,7 @@ impl<'d> Evidence<'d> {
     pub(super) fn detail(&mut self, scope: &Scope<'d>, key: Key<'d>, leaf: &Leaf<'_>) -> bool {
         let builtin = self.detector.builtin;
         let whole = |data_type| Hit::new(0, leaf.text.len(), data_type, CONFIDENCE, Basis::Surroundings);
-        if is_expiry(Self::key_text(&self.labels, scope, leaf), leaf.text) {
-            self.doubt(scope, whole(&builtin.card_expiry), Kind::Expiry, leaf);
+        if self.card_detail(scope, leaf) {
             return true;
         }
         if key.rules.first().is_some_and(|rule| rule.data_type.is_secret())
@@ -110,6 +124,23 @@ impl<'d> Evidence<'d> {
         } else {
             self.doubt(scope, whole(&builtin.location), Kind::Place, leaf);
         }
+        true
+    }
+
+    /// Notes a value that counts if the document has a card's number. Returns whether it is one.
+    #[inline]
+    fn card_detail(&mut self, scope: &Scope<'d>, leaf: &Leaf<'_>) -> bool {
+        let builtin = self.detector.builtin;
+        let name = Self::key_text(&self.labels, scope, leaf);
+        let data_type = if is_expiry(name, leaf.text) {
+            &builtin.card_expiry
+        } else if is_security_code(name, leaf.text, scope.parent) {
+            &builtin.card_security_code
+        } else {
+            return false;
+        };
+        let hit = Hit::new(0, leaf.text.len(), data_type, CONFIDENCE, Basis::Surroundings);
+        self.doubt(scope, hit, Kind::CardDetail, leaf);
         true
     }
 

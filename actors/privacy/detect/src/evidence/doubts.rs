@@ -401,7 +401,7 @@ impl<'d> Evidence<'d> {
                 self.settle_aliased(&doubt);
                 continue;
             }
-            if doubt.kind == Kind::Expiry && has_card {
+            if doubt.kind == Kind::CardDetail && has_card {
                 self.accept(&doubt, rule_names::RECORD);
                 continue;
             }

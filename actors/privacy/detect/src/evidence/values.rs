@@ -16,7 +16,7 @@ use aesp_values::{
 };
 
 use super::{
-    Evidence, contacts, document_numbers,
+    Evidence, contacts, details, document_numbers,
     doubts::Kind,
     goods,
     scope::{ADDRESS, BORN, IN_DEPARTMENT, IN_SHOP, NAMED, NAMES_PERSON, PERSONAL, SUPPLIED, Scope},
@@ -52,7 +52,8 @@ impl<'d> Evidence<'d> {
         let key = self.key_for(scope, leaf);
         let is_in_field = scope.map.is_some() || scope.enclosing.is_some();
         let is_harmless = !key.is_field() && !is_in_field && matches!(scope.declared, Declared::Nothing);
-        if leaf.place == Place::Number && is_harmless && self.detector.tenant.is_none() {
+        let is_code = || details::is_security_code(leaf.name(), text, scope.parent);
+        if leaf.place == Place::Number && is_harmless && self.detector.tenant.is_none() && !is_code() {
             return Ok(());
         }
         if leaf.place == Place::Number {

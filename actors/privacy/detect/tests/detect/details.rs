@@ -704,3 +704,13 @@ fn short_rows_and_rows_with_a_link_keep_the_masks_of_their_shape() {
     );
     assert_eq!(later("red,green,blue,black\n"), "red,green,blue,black\n");
 }
+
+#[test]
+fn a_security_code_counts_beside_a_card() {
+    check_texts(&[
+        "Card Number,Sec Code,CSC,Card Code,Status code\n«CREDIT_CARD 4111111111111111»,«CARD_SECURITY_CODE 737»,«CARD_SECURITY_CODE 738»,«CARD_SECURITY_CODE 7401»,200\n",
+        r#"{"code": "200", "card": {"number": "«CREDIT_CARD 4111111111111111»", "code": "«CARD_SECURITY_CODE 737»"}}"#,
+        r#"{"number": "«CREDIT_CARD 4111111111111111»", "security_code": «CARD_SECURITY_CODE 737»}"#,
+        "Door,Security code\nNorth,7371\n",
+    ]);
+}

@@ -34,8 +34,8 @@ pub(in crate::evidence) enum Kind {
     Unusual,
     /// A long number without a key. It takes the type of its column.
     Number,
-    /// A month under a key such as `expiry`. It counts in a document that has a card.
-    Expiry,
+    /// A month under a key such as `expiry`, or digits under `Sec Code`. It counts in a document that has a card.
+    CardDetail,
     /// A name that the session has hidden, under a key without a type. `Brown` counts in a person's record, or among other such names.
     Remembered,
     /// A value that the session has hidden, under a weak key of its type. It counts unless its record is a thing's.
@@ -113,7 +113,7 @@ impl Kind {
             Self::Document(needs) => needs.is_met(shows),
             Self::Password => has(OF_ACCOUNT | PERSONAL),
             Self::Binary(needed) => has(needed),
-            Self::Odd | Self::Unusual | Self::Number | Self::Expiry | Self::AmongHidden | Self::Title => {
+            Self::Odd | Self::Unusual | Self::Number | Self::CardDetail | Self::AmongHidden | Self::Title => {
                 false
             }
         }
