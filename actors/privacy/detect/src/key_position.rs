@@ -1,14 +1,12 @@
-//! Keeps repeated and remembered values out of keys and identifiers. A masked key breaks its file, and shows what the value is.
+//! Keeps repeated and remembered values out of keys. A masked key breaks its file, and shows what the value is.
 
 use aesp_decode::words::{run_end, run_start};
-use aesp_values::{file_names, source_code};
+use aesp_values::source_code;
 
 use crate::{Place, hit::Hit};
 
 /// How far a key, and the blanks around it, reach from a hit.
 const REACH: usize = 64;
-/// How much text on each side of a hit shows whether it is source code.
-const CODE_BYTES: usize = 256;
 
 /// Returns whether a hit is a key, or a part of one. A person's name stays a hit, because transcripts and maps have people as their keys.
 pub(crate) fn is_in_key(text: &str, place: Place, hit: &Hit<'_>) -> bool {
@@ -23,39 +21,6 @@ pub(crate) fn is_in_key(text: &str, place: Place, hit: &Hit<'_>) -> bool {
     let is_placed =
         if place == Place::Name { end - start == text.len() } else { has_sign(bytes, start, end) };
     is_placed && source_code::is_identifier(&text[start..end])
-}
-
-/// Returns whether a hit is one word of an identifier in source code, outside its strings and comments.
-pub(crate) fn is_in_identifier(text: &str, hit: &Hit<'_>) -> bool {
-    if hit.data_type.is_secret() || !text[hit.start..hit.end].bytes().all(|byte| byte.is_ascii_alphabetic()) {
-        return false;
-    }
-    let near = &text[..text.floor_char_boundary(hit.end + CODE_BYTES)];
-    let is_in_name = |byte: u8| byte.is_ascii_alphanumeric() || byte == b'_';
-    let start = run_start(near.as_bytes(), hit.start, REACH, is_in_name);
-    let end = run_end(near.as_bytes(), hit.end, is_in_name);
-    let from = text.ceil_char_boundary(start.saturating_sub(CODE_BYTES));
-    let before = text[from..start].rsplit('\n').next().unwrap_or_default();
-    let after = &near[end..];
-    // A closing tag of JSX begins no comment.
-    let before = before.strip_suffix('/').filter(|rest| rest.ends_with('<')).unwrap_or(before);
-    let is_used = end - start > hit.end - hit.start
-        || after.starts_with(['(', '.', '[', ')', '<', ':', ';'])
-        || after.starts_with(" =")
-        || before.starts_with("import {")
-        || (before.contains("import ") && before.ends_with([' ', ',']))
-        || before.ends_with(['.', '(', '<', '['])
-        || ["class ", "struct ", "import ", "new ", "return ", "-> ", "= "]
-            .iter()
-            .any(|lead| before.ends_with(lead));
-    let is_text = || {
-        ['"', '\'', '`'].iter().any(|quote| before.matches(*quote).count() % 2 == 1)
-            || ["#", "/", "--", "* ", "\"\"\""].iter().any(|mark| before.contains(mark))
-            || after.starts_with(". ")
-            || after.starts_with(".\n")
-            || file_names::is_in_file_name(after)
-    };
-    is_used && !is_text() && aesp_records::is_program(&near[from..])
 }
 
 /// Returns whether a word is assigned to, or begins a line or a member and has a colon.

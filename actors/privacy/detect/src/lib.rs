@@ -24,6 +24,7 @@ mod finding;
 pub mod fuzzing;
 mod hit;
 mod hunks;
+mod identifiers;
 mod key_position;
 mod labels;
 mod layout;

@@ -16,7 +16,8 @@ use crate::{
     evidence::{Evidence, is_running},
     hit::{Basis, Hit, resolve},
     hunks,
-    key_position::{is_in_identifier, is_in_key},
+    identifiers::Identifiers,
+    key_position::is_in_key,
     lexicon::Lexicon,
     margins, plain_spelling,
     remembered::{self, coincidences, columns::Columns},
@@ -252,10 +253,12 @@ impl<'d> Locate<'d> {
             .scratch
             .first()
             .is_some_and(|hit| hit.end - hit.start >= text.len() && !may_hold_others(hit));
+        let first = self.scratch.len();
+        let mut identifiers = Identifiers::new(text);
         let hits = &mut self.scratch;
         let mut add = |hit: Hit<'d>| {
-            let is_key = hit.rule != rule_names::KNOWN
-                && (is_in_key(text, place, &hit) || is_in_identifier(text, &hit));
+            let is_key =
+                hit.rule != rule_names::KNOWN && (is_in_key(text, place, &hit) || identifiers.have(&hit));
             if !is_key && (place != Place::Number || may_mask_number(text, &hit)) {
                 hits.push(hit);
             }
@@ -301,6 +304,7 @@ impl<'d> Locate<'d> {
                 },
             )?;
         }
+        identifiers.drop_mentions(&mut self.scratch, first);
         Ok(())
     }
 }

@@ -18,6 +18,8 @@ const PROPERTIES: [&str; 12] =
     ["color", "colour", "size", "status", "month", "season", "direction", "material", "finish", "category", "side", "priority"];
 #[rustfmt::skip]
 const EVENTS: [&str; 10] = ["day", "date", "created", "updated", "modified", "ordered", "shipped", "due", "paid", "timestamp"];
+const HTTP_METHODS: [&str; 4] = ["GET", "HEAD", "POST", "PUT"];
+const METHODS_BYTES: usize = 16;
 /// So many other dates show that a column isn't of the hidden ones.
 const MIN_OTHER_DATES: usize = 2;
 
@@ -40,6 +42,7 @@ pub(crate) fn drop_from(text: &str, hits: &mut Vec<Hit<'_>>) {
     hits.retain(|hit| {
         let is_by_chance = || {
             dropped.contains(&hit.start)
+                || is_http_method(text, hit)
                 || begins_moment(&text[hit.end..])
                 || (is_code && is_word_in_quotes(text, hit))
         };
@@ -61,6 +64,14 @@ fn is_word_in_quotes(text: &str, hit: &Hit<'_>) -> bool {
     hit.data_type.name == PERSON
         && text[..hit.start].ends_with(['"', '\''])
         && text[hit.end..].starts_with(['"', '\''])
+}
+
+/// Returns whether `HEAD` or `POST` stands near another method.
+fn is_http_method(text: &str, hit: &Hit<'_>) -> bool {
+    let own = &text[hit.start..hit.end];
+    let start = text.ceil_char_boundary(hit.start.saturating_sub(METHODS_BYTES));
+    let near = &text[start..text.floor_char_boundary(hit.end + METHODS_BYTES)];
+    HTTP_METHODS.contains(&own) && HTTP_METHODS.iter().any(|method| *method != own && near.contains(method))
 }
 
 /// Returns whether the text after a date has a time with seconds. Midnight has none in any time zone.

@@ -295,6 +295,8 @@ fn abbreviated_headings_are_known() {
 
 #[test]
 fn a_common_name_stays_hidden_beside_another_hidden_name() {
+    let later = after("first_name,last_name\nAnn,Head\nEmily,Post\n");
+    assert_eq!(later("Allow: GET, HEAD, POST"), "Allow: GET, HEAD, POST");
     let later = after("first_name,last_name\nPatricia,Brown\nMark,Hill\nLi,Wu\n");
     assert_eq!(
         later("Called Patricia Brown and Mark Hill."),

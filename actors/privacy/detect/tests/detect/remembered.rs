@@ -72,6 +72,19 @@ fn stand_ins_and_identifiers_stay() {
 }
 
 #[test]
+fn a_word_that_a_program_uses_as_an_identifier_stays_throughout() {
+    let detector = after(&json!("first_name,last_name\nChelsea,Handler\nHelga,Ostrowski\n"));
+    let mask = |text: &str| mask_with(&detector, &json!(text).to_string(), &Hints::default());
+    let code = |name: &str| {
+        format!(
+            "import logging\n\ndef start(handler, source):\n    # Call the handler for Ms {name}, as {name} asked\n    both = handler, source\n    print('HANDLER_NAME')\n    return handler(source)\n"
+        )
+    };
+    assert_eq!(mask(&code("Handler")), json!(code("[PERSON]")).to_string());
+    assert_eq!(mask("The login is handler, not ostrowski."), r#""The login is [PERSON], not [PERSON].""#);
+}
+
+#[test]
 fn a_value_is_found_in_sentences_and_file_names() {
     let detector = customers();
     for (text, expected) in [
