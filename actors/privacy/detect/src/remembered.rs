@@ -130,12 +130,15 @@ impl Remembered {
         let mut index = Index::default();
         let mut sketches = Sketches::new();
         for (data_type, value) in values {
-            if !index.exact.contains(&key.exact(value))
-                && is_distinctive(value)
-                && let Some(fingerprint) = key.fingerprint(value)
-            {
+            if index.exact.contains(&key.exact(value)) || !is_distinctive(value) {
+                continue;
+            }
+            let is_name = data_type.name == PERSON;
+            let respelled = if is_name { names::with_digraphs(value) } else { None };
+            for spelling in std::iter::once(value).chain(&respelled) {
+                let Some(fingerprint) = key.fingerprint(spelling) else { continue };
                 index.insert(&fingerprint, &data_type.name);
-                sketches.add(value);
+                sketches.add(spelling, is_name);
             }
         }
         index.sketches = Some(sketches);
@@ -156,7 +159,7 @@ impl Remembered {
 
     /// Returns the fingerprints of a finding's value, of that as a file in Windows-1252 has it when it is read as UTF-8, of a name
     /// without its title, suffix or remark, of an address on one line, of a phone number without its country code and with `00` before it,
-    /// of a postcode without its space, and of the distinctive parts of a name or an address.
+    /// of a postcode without its space, of the distinctive parts of a name or an address, and of those with `ue` for `ü`.
     #[must_use]
     pub fn fingerprints(&self, finding: &Finding) -> Vec<Fingerprint> {
         let bare = if finding.data_type.name == PERSON { names::bare(&finding.value) } else { None };
@@ -179,7 +182,12 @@ impl Remembered {
             postcode.as_deref(),
         ];
         let parts = parts::of(finding).filter(|part| parts::is_sought_alone(finding, part));
-        values.into_iter().flatten().chain(parts).filter_map(|value| self.fingerprint(value)).collect()
+        let values = Vec::from_iter(values.into_iter().flatten().chain(parts));
+        let is_words = matches!(finding.data_type.name.as_str(), PERSON | "LOCATION");
+        let respelled = values.iter().filter(|_| is_words).filter_map(|value| names::with_digraphs(value));
+        let respelled = Vec::from_iter(respelled);
+        let spellings = values.into_iter().chain(respelled.iter().map(String::as_str));
+        spellings.filter_map(|value| self.fingerprint(value)).collect()
     }
 
     /// Returns [`Fingerprint::loose`] of the value that a text stands for. A file name may have joined or reordered its words, and a
@@ -286,7 +294,11 @@ impl Remembered {
                 }
                 let Some(part) = next_part(text, at) else { return Ok(()) };
                 at = part.end;
-                if let Some((range, value)) = self.longest(&index, text, part, budget)? {
+                let mut longest = self.longest(&index, text, part.clone(), budget)?;
+                if longest.is_none() {
+                    longest = self.inflected(&index, text, part, budget)?;
+                }
+                if let Some((range, value)) = longest {
                     let type_name = &index.type_names[value.data_type];
                     if type_name == PERSON && index.sketches.is_none() {
                         self.find_neighbours(&index, text, &range, &mut found);

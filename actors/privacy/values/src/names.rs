@@ -260,3 +260,16 @@ pub fn has_lost_letters(word: &str) -> bool {
     let lost = word.matches('?').count();
     lost > 0 && letters > lost && letters + lost == word.chars().count() && !word.ends_with('?')
 }
+
+/// Returns a name as it is written without umlauts and Nordic letters, if it has any: `Mueller`, `Soerensen`.
+pub fn with_digraphs(name: &str) -> Option<String> {
+    const DIGRAPHS: [([char; 2], &str); 5] =
+        [(['ä', 'Ä'], "ae"), (['ö', 'Ö'], "oe"), (['ü', 'Ü'], "ue"), (['ø', 'Ø'], "oe"), (['å', 'Å'], "aa")];
+    if name.is_ascii() || !DIGRAPHS.iter().any(|(letters, _)| name.contains(*letters)) {
+        return None;
+    }
+    let respell = |name: String, ([small, capital], digraph): &([char; 2], &str)| {
+        name.replace(*small, digraph).replace(*capital, &(digraph[..1].to_uppercase() + &digraph[1..]))
+    };
+    Some(DIGRAPHS.iter().fold(name.to_owned(), respell))
+}

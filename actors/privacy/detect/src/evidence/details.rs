@@ -24,29 +24,32 @@ use crate::{
 };
 
 const EXPIRY_WORDS: [&str; 7] = ["exp", "expiry", "expiration", "expires", "expdate", "valid", "ablaufdatum"];
+const SECURITY_KEYS: [&str; 5] = ["cid", "prüfnummer", "prüfziffer", "sicherheitscode", "cryptogramme"];
 const SECURITY_WORDS: [&str; 5] = ["sec", "security", "verification", "card", "cc"];
 /// Keys that mean something of their own, and that queries also give to any column.
 const ALIASES: [&str; 4] = ["label", "value", "key", "item"];
 
-/// Returns whether a member gives the month in which something expires: `exp: 12/29`.
+/// Returns whether a member gives the month in which something expires: `exp: 12/29`, `2029-12` or `1229`.
 #[inline]
 pub(super) fn is_expiry(name: &str, value: &str) -> bool {
-    matches!(value.as_bytes(), [b'0'..=b'9', b'/', _, _, ..] | [b'0' | b'1', _, b'/', _, _, ..])
-        && is_month_of_expiry(name, value)
+    ("1/29".len()..="12 / 2029".len()).contains(&value.len())
+        && value.starts_with(|first: char| first.is_ascii_digit())
+        && is_month(value)
+        && words(name).any(|word| is_among(&EXPIRY_WORDS, word))
 }
 
-#[cold]
-fn is_month_of_expiry(name: &str, value: &str) -> bool {
-    let Some((month, year)) = value.split_once('/') else { return false };
-    matches!(month.parse::<u8>(), Ok(1..=12))
-        && matches!(year.parse::<u16>(), Ok(10..=99 | 2000..=2099))
-        && words(name).any(|word| is_among(&EXPIRY_WORDS, word))
+fn is_month(value: &str) -> bool {
+    let halves = value.split_once(['/', '-']).or_else(|| value.split_at_checked(2));
+    let Some((one, other)) = halves else { return false };
+    let (month, year) = if one.len() == "2029".len() { (other, one) } else { (one, other) };
+    matches!(month.trim().parse::<u8>(), Ok(1..=12))
+        && matches!(year.trim().parse::<u16>(), Ok(10..=99 | 2000..=2099))
 }
 
 /// Returns whether a key, such as `Sec Code`, names a card's security code if there is a card.
 pub(super) fn names_security_code(name: &str) -> bool {
     let is_code = words(name).last().is_some_and(|word| word.eq_ignore_ascii_case("code"));
-    name.eq_ignore_ascii_case("cid") || (is_code && words(name).any(|word| is_among(&SECURITY_WORDS, word)))
+    is_among(&SECURITY_KEYS, name) || (is_code && words(name).any(|word| is_among(&SECURITY_WORDS, word)))
 }
 
 #[inline]

@@ -9,6 +9,8 @@ use crate::{Error, cell_borders::is_in_border, error::Budget};
 
 /// What a hash costs, besides its bytes.
 const STEP_UNITS: usize = 2;
+/// With an `s`, a shorter name is often another word.
+const MIN_STEM_BYTES: usize = 4;
 
 type Found = Option<(Range<usize>, Value)>;
 
@@ -16,7 +18,7 @@ type Found = Option<(Range<usize>, Value)>;
 enum Spelling {
     Plain,
     Written,
-    /// Plain, and without commas and the other borders of cells.
+    /// Plain, and without line breaks, commas and the other borders of cells.
     WithoutBorders,
     /// Without escapes, which have at most so many backslashes.
     Unescaped(usize),
@@ -32,12 +34,17 @@ struct Reading<'t> {
     has_borders: bool,
 }
 
+#[inline]
+fn is_in_gap(text: &str, at: usize) -> bool {
+    is_in_border(text, at) || matches!(text.as_bytes()[at], b'\r' | b'\n')
+}
+
 impl<'t> Reading<'t> {
     /// Returns what is hashed for a part, and its end.
     #[inline]
     fn read(&mut self, part: Range<usize>) -> (Cow<'t, str>, usize) {
         let written = (self.text[part.clone()].into(), part.end);
-        let is_border = is_in_border(self.text, part.start);
+        let is_border = is_in_gap(self.text, part.start);
         match self.spelling {
             Spelling::Written => return written,
             Spelling::Unescaped(most) => {
@@ -52,6 +59,12 @@ impl<'t> Reading<'t> {
         self.has_respelled |= matches!(plain, Cow::Owned(_));
         (plain, end)
     }
+}
+
+#[inline]
+fn inflected_stem(word: &str) -> Option<&str> {
+    let stem = word.strip_suffix('s')?;
+    (stem.len() >= MIN_STEM_BYTES && stem.starts_with(char::is_uppercase)).then_some(stem)
 }
 
 impl Remembered {
@@ -73,11 +86,18 @@ impl Remembered {
         };
         let mut longest = self.follow(index, &mut reading, first.clone(), budget)?;
         // A border that is the first part begins no value.
-        if reading.has_borders && !is_in_border(text, first.start) {
+        if reading.has_borders && !is_in_gap(text, first.start) {
             reading.spelling = Spelling::WithoutBorders;
             let found = self.follow(index, &mut reading, first.clone(), budget)?;
-            let found =
-                found.filter(|(_, value)| matches!(&*index.type_names[value.data_type], PERSON | "LOCATION"));
+            let found = found.filter(|(range, value)| {
+                let type_name = &*index.type_names[value.data_type];
+                match text[range.clone()].matches('\n').count() {
+                    0 => matches!(type_name, PERSON | "LOCATION"),
+                    // A name on two lines is rather two rows, and a whole street on the first keeps a mask of its own.
+                    1 => type_name == "LOCATION" && longest.is_none(),
+                    _ => false,
+                }
+            });
             longest = found.into_iter().chain(longest).max_by_key(|(range, _)| range.end);
         }
         if !reading.has_respelled && !reading.has_escapes {
@@ -91,6 +111,21 @@ impl Remembered {
             longest = longest.into_iter().chain(found).max_by_key(|(range, _)| range.end);
         }
         Ok(longest)
+    }
+
+    /// Finds a name of one word in its genitive or plural, without the `s`: `Müllers Konto`, `the Polglases`.
+    #[inline]
+    pub(super) fn inflected(
+        &self,
+        index: &Index,
+        text: &str,
+        word: Range<usize>,
+        budget: &Budget,
+    ) -> Result<Found, Error> {
+        let Some(stem) = inflected_stem(&text[word.clone()]) else { return Ok(None) };
+        let end = word.start + stem.len();
+        let found = self.longest(index, &text[..end], word.start..end, budget)?;
+        Ok(found.filter(|(_, value)| index.type_names[value.data_type] == PERSON))
     }
 
     #[inline]

@@ -19,16 +19,23 @@ impl Sketches {
         Self(vec![0; BITS / 64])
     }
 
-    pub(super) fn add(&mut self, value: &str) {
+    /// A name may also have an `s` at its end.
+    pub(super) fn add(&mut self, value: &str, is_name: bool) {
         let Some(first) = next_part(value, 0) else { return };
         let (first, _) = plain_part(value, first);
         let letters = first.nfd().filter(|letter| !is_combining_mark(*letter));
         let plain =
             if first.is_ascii() { first.clone() } else { letters.flat_map(char::to_lowercase).collect() };
         if !plain.is_empty() {
-            let bit = bit(plain.as_bytes());
-            self.0[bit / 64] |= 1 << (bit % 64);
+            self.set(plain.as_bytes());
         }
+        if is_name {
+            self.set(&[plain.as_bytes(), b"s"].concat());
+        }
+    }
+
+    fn set(&mut self, word: &[u8]) {
+        self.0[bit(word) / 64] |= 1 << (bit(word) % 64);
     }
 
     /// Returns an offset from which the next part that may begin a value is read, or the text's length. `from` lies between parts.

@@ -716,3 +716,33 @@ fn a_security_code_counts_beside_a_card() {
         "Door,Security code\nNorth,7371\n",
     ]);
 }
+
+#[test]
+fn a_name_stays_hidden_in_its_genitive_and_without_umlauts_and_a_street_on_two_lines() {
+    let file = "first_name,last_name,street\nÖzlem,Müller,4 Chapel Hill\nTamsin,Polglase,Mühlenweg 5\n";
+    let later = after(file);
+    for (note, masked) in [
+        ("Müllers Konto. The Polglases called.", "[PERSON]s Konto. The [PERSON]s called."),
+        ("Frau Mueller (Oezlem), Muehlenweg 5", "Frau [PERSON] ([PERSON]), [LOCATION]"),
+        ("It was left at 4 Chapel\nHill on Monday", "It was left at [LOCATION] on Monday"),
+        ("Room 4\n\nChapel Hill is a town", "Room 4\n\nChapel Hill is a town"),
+    ] {
+        assert_eq!(later(note), masked);
+    }
+    check_texts(&[
+        "surname: «PERSON Müller»\nlast_name: «PERSON Polglase»\nnote: The «PERSON Polglase»s met Mr «PERSON Mueller»\n",
+    ]);
+}
+
+#[test]
+fn payment_forms_and_customer_lists_have_keys_of_their_own() {
+    check_texts(&[
+        "x_card_num=«CREDIT_CARD 4111111111111111»&x_exp_date=«CARD_EXPIRY 0429»&x_card_code=«CARD_SECURITY_CODE 739»",
+        r#"{"Karte": "«CREDIT_CARD 4111111111111111»", "expirationDate": "«CARD_EXPIRY 2029-04»", "Prüfnummer": "«CARD_SECURITY_CODE 744»"}"#,
+        r#"{"card": "«CREDIT_CARD 4111111111111111»", "expires_in": "3600", "valid": "2029"}"#,
+        "Gerät;Prüfnummer;Abrufnummer\nPumpe;2024-00187;4500018734\n",
+        "email,fn,ln\n«EMAIL_ADDRESS a@x.org»,«PERSON Ifeanyi»,«PERSON Okonkwo»\n",
+        "New-ADUser -GivenName «PERSON Tamsin» -Surname '«PERSON Polglase»' -Path Staff",
+        "Get-Item -Name \"Big Thing\"\n-Surname is required\n",
+    ]);
+}

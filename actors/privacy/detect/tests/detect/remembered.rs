@@ -218,7 +218,7 @@ fn a_value_is_joined_only_of_remembered_ones() {
 #[test]
 fn everyday_words_short_numbers_and_parts_of_words_are_not() {
     let detector = customers();
-    for text in ["Long ago", "78750 items", "Brenner Renners", "renner.run()", "0.4155550132", "Zoë\nQuillon"]
+    for text in ["Long ago", "78750 items", "Brenner Rennert", "renner.run()", "0.4155550132", "Zoë\nQuillon"]
     {
         assert!(detector.scan_text(text, &Hints::default()).unwrap().is_empty(), "{text}");
     }

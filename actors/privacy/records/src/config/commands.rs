@@ -125,7 +125,10 @@ fn long_option<'t>(input: Input<'t, '_>, start: usize, rest: &'t str) -> Option<
 #[must_use]
 pub fn option_key(option: &str) -> Option<&str> {
     let key = option.trim_start_matches('-');
+    // A parameter of PowerShell.
+    let is_capitalised = matches!(key.as_bytes(), [b'A'..=b'Z', b'a'..=b'z', b'a'..=b'z', ..]);
     let is_long = option.starts_with("--")
+        || is_capitalised
         || ["pass", "password", "token", "secret"].iter().any(|word| markup::ends_with(key, word));
     let is_switch =
         ["no-", "ask-", "with-", "show-", "skip-", "prompt-"].iter().any(|word| key.starts_with(word));
