@@ -5,6 +5,7 @@ mod copies;
 mod counts;
 pub(crate) mod damaged;
 mod leading;
+mod meaning;
 mod normalised;
 mod stems;
 pub mod trie;
@@ -14,12 +15,12 @@ use std::{collections::BTreeMap, sync::Arc};
 use aesp_decode::{expressions::columns_in, folding::may_fold, words::run_start};
 use aesp_records::Vocabulary;
 
+pub use self::meaning::{Field, Key, Role};
 pub use self::{leading::names_other, stems::Stem};
 use self::{
     normalised::Normalised,
     trie::{Trie, is_separator},
 };
-use crate::{DataType, rule::Rule};
 
 /// How much of a key's end is read.
 pub const MAX_KEY_BYTES: usize = 64;
@@ -29,138 +30,6 @@ const MAX_NUMBER_DIGITS: usize = 3;
 const LONG_WORD_BYTES: usize = 7;
 /// Two known words of so many letters count also when nothing separates them: `homephone`.
 const SHORT_WORD_BYTES: usize = 3;
-
-/// What a word says, other than the type of a value.
-#[derive(Clone, Copy, Default, PartialEq, Eq)]
-pub enum Role {
-    /// Nothing.
-    #[default]
-    None,
-    /// Its `name` is a person's.
-    Person,
-    /// Its `name` is not a person's.
-    Thing,
-    /// Its digits are not a card or a phone number.
-    Serial,
-    /// Its dotted numbers are not an address.
-    Version,
-    /// Its `key` is a secret.
-    Signer,
-    /// It adds nothing to the word before it: `phone_number`.
-    Filler,
-}
-
-/// The meaning of the words that end a key.
-#[derive(Clone, Default)]
-pub struct Field {
-    /// The rules that judge its value.
-    pub rules: Vec<Arc<Rule>>,
-    /// Applies only in a person's record.
-    pub weak: Option<Arc<Rule>>,
-    /// What else it says.
-    pub role: Role,
-    /// What the members below it complete.
-    pub stem: Option<Stem>,
-    /// It names somebody else than its record's person.
-    pub is_third_party: bool,
-    /// It leaves no doubt about a key's meaning: alone (`surname`), or as a part of `customer_name` or `card_number`.
-    pub is_certain: bool,
-    /// Systems add it to the end of any key: `SSN__c`, `DB_PASSWORD_PROD`.
-    pub is_suffix: bool,
-    /// Systems add it to the beginning of any key: `u_city`.
-    pub is_prefix: bool,
-    /// It names a person, and may follow what it owns: `dob_patient`, `telefono_cliente`.
-    pub may_follow: bool,
-}
-
-impl Field {
-    fn has_type(&self) -> bool {
-        !self.rules.is_empty() || self.weak.is_some()
-    }
-
-    /// Returns whether it counts only as all of a key. In `National ID Number`, the words before `ID Number` say more.
-    fn stands_alone(&self) -> bool {
-        self.rules.is_empty() && self.weak.as_ref().is_some_and(|rule| rule.data_type.identifies)
-    }
-}
-
-/// The meaning of a key.
-#[derive(Clone, Copy, Default)]
-pub struct Key<'d> {
-    /// The rules that judge its value.
-    pub rules: &'d [Arc<Rule>],
-    /// Applies only in a person's record.
-    pub weak: Option<&'d Rule>,
-    /// What else it says.
-    pub role: Role,
-    /// What the members below it complete.
-    pub stem: Option<Stem>,
-    /// It names somebody else than its record's person.
-    pub is_third_party: bool,
-    /// Its value counts in any form.
-    pub is_certain: bool,
-    /// Its value may be how many records have the field: `with_phone`.
-    pub may_count: bool,
-    /// It ends with a field's plural: `phones`.
-    pub is_plural: bool,
-}
-
-impl Key<'_> {
-    /// Returns whether the value, or the record under this key, is about somebody else than the person of the enclosing record: `manager`,
-    /// `owner_email`.
-    #[inline]
-    pub fn names_third_party(&self) -> bool {
-        self.is_third_party
-    }
-
-    /// Returns whether it gives its value a type.
-    #[inline]
-    pub fn is_field(&self) -> bool {
-        !self.rules.is_empty() || self.weak.is_some()
-    }
-
-    /// Returns whether its value only looks like an identifier.
-    #[inline]
-    pub fn is_serial(&self) -> bool {
-        matches!(self.role, Role::Serial | Role::Version)
-    }
-
-    /// Returns whether it changes what is found in its value.
-    #[inline]
-    pub fn matters(&self) -> bool {
-        self.is_field() || self.is_serial()
-    }
-
-    /// Returns whether its value is an e-mail address.
-    #[inline]
-    pub fn is_mail(&self) -> bool {
-        self.rules.iter().any(|rule| rule.row.name == "EMAIL_ADDRESS")
-    }
-
-    /// Returns whether its value is an identifier or the date of birth of its record's own person.
-    #[inline]
-    pub fn shows_person(&self) -> bool {
-        let is_personal = |rule: &Arc<Rule>| rule.data_type.identifies || rule.row.name == "DATE_OF_BIRTH";
-        self.rules.first().is_some_and(is_personal) && !self.is_third_party
-    }
-
-    /// Returns whether its value is, or may be, a person's name.
-    #[inline]
-    pub fn is_name(&self) -> bool {
-        self.rules.first().map(Arc::as_ref).or(self.weak).is_some_and(|rule| rule.row.name == "PERSON")
-    }
-
-    /// Returns whether this key, as the parent's, settles a weak field: `customer.name` and `address.city` count, `product.name` doesn't.
-    #[inline]
-    pub fn settles(&self, weak: &Arc<DataType>) -> Option<bool> {
-        let mut rules = self.rules.iter().map(Arc::as_ref).chain(self.weak);
-        match self.role {
-            Role::Person => Some(true),
-            Role::Thing => Some(false),
-            _ => rules.any(|rule| Arc::ptr_eq(&rule.data_type, weak)).then_some(true),
-        }
-    }
-}
 
 /// Whose value a weak field holds, as far as the other words of its key say.
 #[derive(Clone, Copy)]
@@ -186,6 +55,7 @@ impl<'d> Reading<'d> {
             role: field.role,
             stem: field.stem,
             is_certain: self.is_certain,
+            is_group: field.is_group,
             ..Key::default()
         };
         match self.owner {
@@ -355,6 +225,8 @@ impl Keys {
             }
         }
         let Some(reading) = reading.or_else(|| self.vendor_key(key)) else { return Key::default() };
+        let reading =
+            if reading.field.is_group { self.listed_people(key).unwrap_or(reading) } else { reading };
         let is_personal = reading.field.has_type() || reading.field.role == Role::Person;
         let is_third_party = reading.field.is_third_party || (is_personal && self.has_third_party(key));
         let may_count = reading.field.has_type() && counts::has_counting_word(key);
@@ -362,6 +234,17 @@ impl Keys {
             && matches!(trimmed(key), [.., b's' | b'S'])
             && self.longest(trimmed(key)).is_none();
         Key { is_third_party, may_count, is_plural, ..reading.key() }
+    }
+
+    /// Reads `customerList` as `customers`. With a space, it is rather a title.
+    fn listed_people(&self, key: &[u8]) -> Option<Reading<'_>> {
+        let (items, last) = key.split_at(key.len().checked_sub("list".len())?);
+        let is_of_people = |items: &Reading<'_>| items.field.role == Role::Person && items.field.is_certain;
+        if last.eq_ignore_ascii_case(b"list") && !items.ends_with(b" ") {
+            self.words(items).filter(is_of_people)
+        } else {
+            None
+        }
     }
 
     /// Reads a variable such as `MAPS_KEY`, which is named after the service that it opens.

@@ -5,6 +5,7 @@ mod accounts;
 mod addressees;
 mod aliases;
 mod attributes;
+mod below_things;
 mod captions;
 mod cells;
 mod certainty;

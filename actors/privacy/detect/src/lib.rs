@@ -25,6 +25,7 @@ pub mod fuzzing;
 mod hit;
 mod hunks;
 mod identifiers;
+mod impersonal;
 mod key_position;
 mod labels;
 mod layout;

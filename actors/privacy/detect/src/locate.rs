@@ -17,6 +17,7 @@ use crate::{
     hit::{Basis, Hit, resolve},
     hunks,
     identifiers::Identifiers,
+    impersonal,
     key_position::is_in_key,
     lexicon::Lexicon,
     margins, plain_spelling,
@@ -195,6 +196,9 @@ impl<'d> Locate<'d> {
                 self.scratch.sort_by_key(|hit| hit.start);
             }
             coincidences::drop_from(leaf.text, &mut self.scratch);
+        }
+        if self.has_sought_values && leaf.place == Place::Text {
+            impersonal::drop_from(&self.detector.keys, leaf, &mut self.scratch);
         }
         if !self.scratch.is_empty() && !self.main.evidence.layout.passages.is_empty() {
             self.scratch.extend(hunks::cut_cells(leaf.text, &self.scratch));

@@ -19,6 +19,9 @@ pub(super) const PERSONS: &str = "customer|user|author|committer|owner|person|pe
     prepared by|checked by|written by|handled by|reported by|reviewed by|tested by|acked by|suggested by|authored by|signed off by|\
     closed by|entered by|completed by|authorised by|authorized by|witnessed by";
 
+/// Things whose items may be people: `sales_team`, `mailing_list`.
+const GROUPS: &str = "team|group|department|list|application";
+
 /// Keys that name somebody else than the person whom a record is about.
 const THIRD_PARTIES: &str = "owner|manager|supervisor|assignee|assigned to|created by|updated by|modified by|approved by|signed by|\
     submitted by|referred by|reports to|creator|approver|reviewer|reporter|emergency|emergency contact|next of kin|doctor|physician|nurse|sales rep|\
@@ -43,7 +46,7 @@ const ROLES: [(Role, &str); 7] = [
     (
         Role::Serial,
         "id|member id|subscriber id|id number|id no|id num|id nr|uuid|guid|sku|ean|upc|gtin|isbn|barcode|order|invoice|tracking|serial|timestamp|time|ts|nonce|hash|sha|seq|sequence|offset|\
-         size|count|amount|balance|total|page token|next token|continuation token|sync token|pagination token|cancellation token|\
+         size|width|length|count|amount|balance|total|page token|next token|continuation token|sync token|pagination token|cancellation token|\
          idempotency token|client request token|client token|forward token|backward token|progress token|delta token|skip token|resume token|cursor",
     ),
     (
@@ -97,6 +100,7 @@ pub fn add_words(keys: &mut Keys) {
         list(words).for_each(|word| keys.field(word).stem = Some(stem));
     }
     list(THIRD_PARTIES).for_each(|word| keys.field(word).is_third_party = true);
+    list(GROUPS).for_each(|word| keys.field(word).is_group = true);
     list(SUFFIXES).for_each(|word| keys.field(word).is_suffix = true);
     list(PREFIXES).for_each(|word| keys.field(word).is_prefix = true);
     list(FOLLOWING_PERSONS).for_each(|word| keys.field(word).may_follow = true);

@@ -67,6 +67,7 @@ impl<'d> Evidence<'d> {
         let is_about_field = is_code
             || is_echo(name, leaf.text)
             || is_count(name)
+            || (scope.parent.role == Role::Serial && is_measure(key, leaf))
             || (name == "name" && leaf.written.is_some() && names_step(leaf))
             || builds_object(name)
             || key.is_count(leaf.text)
@@ -111,6 +112,12 @@ fn is_size(key: Key<'_>, value: &Leaf<'_>) -> bool {
         .any(|unit| value.text.strip_suffix(unit).is_some_and(|number| number.parse::<f32>().is_ok()));
     is_longer
         && (has_unit || (value.text.parse::<u16>().is_ok_and(|number| number < 1_000) && !is_quoted(value)))
+}
+
+/// Returns whether a small number can only measure its field, as below `columnWidths` or `maxLength`.
+fn is_measure(key: Key<'_>, value: &Leaf<'_>) -> bool {
+    let is_longer = key.shows_person() || key.rules.first().is_some_and(|rule| rule.data_type.is_secret());
+    is_longer && value.text.parse::<u16>().is_ok_and(|number| number < 1_000)
 }
 
 fn is_birth_date(key: Key<'_>) -> bool {

@@ -9,6 +9,8 @@ use ahash::AHashSet;
 use crate::hit::Hit;
 
 pub(super) const CONFIDENCE: f32 = 0.8;
+/// So many names, each before an address that is no role's, are a list of people.
+const MIN_ENTRIES: usize = 3;
 
 /// Returns the names near those addresses and phone numbers that are no fields of a text's records.
 pub(super) fn names(text: &str, events: &[Event<'_>], identifiers: &[Hit<'_>]) -> Vec<Range<usize>> {
@@ -26,7 +28,7 @@ pub(super) fn names(text: &str, events: &[Event<'_>], identifiers: &[Hit<'_>]) -
     let known: AHashSet<_> = found.iter().cloned().collect();
     let others: Vec<_> = entries.iter().filter(|name| !known.contains(name)).cloned().collect();
     // The other entries of a list of people are names too.
-    if 3 * (entries.len() - others.len()) >= entries.len() {
+    if entries.len() >= MIN_ENTRIES || 3 * (entries.len() - others.len()) >= entries.len() {
         found.extend(others);
     }
     found

@@ -15,7 +15,7 @@ use self::kind::is_account;
 use super::{
     Evidence,
     aliases::Aliased,
-    attributes, certainty, document_numbers,
+    attributes, below_things, certainty, document_numbers,
     goods::Orders,
     scope::{
         ADDRESS, HOLDS_NAMES, NAMED, OF_OBJECT, OF_PLACE, PAIR, PERSONAL, PERSONAL_KEY, PERSONAL_NULL,
@@ -306,7 +306,7 @@ impl<'d> Evidence<'d> {
         let is_number = matches!(kind, Kind::Unusual | Kind::Odd) && certainty::is_own_number(&hit, text);
         if kind.is_plausible()
             || is_number
-            || matches!(kind, Kind::Unlisted(_) | Kind::AmongHidden | Kind::Title)
+            || matches!(kind, Kind::Unlisted(_) | Kind::BelowThing(_) | Kind::AmongHidden | Kind::Title)
         {
             values.push_str(text);
         }
@@ -369,6 +369,12 @@ impl<'d> Evidence<'d> {
             }
             if let Kind::Unlisted(candidate) = doubt.kind {
                 self.doubts.add_unlisted(doubt, candidate, counts);
+                continue;
+            }
+            if let Kind::BelowThing(candidate) = doubt.kind {
+                if let Some(candidate) = below_things::in_record(candidate, shows) {
+                    self.doubts.add_unlisted(doubt, candidate, shows & PERSONAL != 0);
+                }
                 continue;
             }
             doubt.may_be_addressee = !counts && !record.is_place && self.doubts.may_be_addressee(&doubt);

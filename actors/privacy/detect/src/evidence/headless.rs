@@ -164,8 +164,13 @@ impl<'t> Table<'t> {
         rows.drain(..usize::from(has_header));
         rows.retain(|row| !row.is_rule(text));
         let has_name = |row: &Row| row.cells.iter().any(|cell| is_given(&text[cell.clone()]));
-        let is_list =
-            rows.len() > 1 && rows.iter().all(|row| row.identifier.is_some()) && rows.iter().any(has_name);
+        let has_contacts = || {
+            (rows.len() >= MIN_DISTINCT_ROWS || rows[0].cells.len() > 2)
+                && rows.iter().all(|row| row.mailbox.is_some())
+        };
+        let is_list = rows.len() > 1
+            && rows.iter().all(|row| row.identifier.is_some())
+            && (rows.iter().any(has_name) || has_contacts());
         Self { text, rows, is_order_evidence: !has_header && (is_list || !found.may_be_prose) }
     }
 

@@ -229,11 +229,13 @@ impl<'d> Evidence<'d> {
         };
         let has_street = || (rule.row.name == "LOCATION" && postal::is_address(leaf.text)).then_some(true);
         let settled = scope.parent.settles(&rule.data_type).or_else(has_street);
-        if settled == Some(false)
-            || (rule.row.name == "PERSON"
-                && (things::names_task(leaf.text)
-                    || things::names_site(leaf.text)
-                    || everyday::is_business_phrase(leaf.text)))
+        if settled == Some(false) {
+            return self.below_thing(scope, rule, leaf);
+        }
+        if rule.row.name == "PERSON"
+            && (things::names_task(leaf.text)
+                || things::names_site(leaf.text)
+                || everyday::is_business_phrase(leaf.text))
         {
             return;
         }

@@ -27,6 +27,7 @@ mod filled_forms;
 mod folded_lines;
 mod formats;
 mod free_text;
+mod groups;
 mod headed;
 mod headers;
 mod headless;

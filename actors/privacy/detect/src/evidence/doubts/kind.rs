@@ -52,6 +52,8 @@ pub(in crate::evidence) enum Kind {
     Binary(u32),
     /// Capitalised words under a key without a type.
     Unlisted(Candidate),
+    /// A `name` below a thing's key. In a person's record it is judged like [`Self::Unlisted`].
+    BelowThing(Candidate),
 }
 
 impl Kind {
@@ -85,7 +87,7 @@ impl Kind {
     /// Returns whether it is so unlikely to be a finding that it leaves the shape of its record alone.
     pub(super) fn is_remote(self) -> bool {
         self.is_remembered()
-            || self == Self::Title
+            || matches!(self, Self::Title | Self::BelowThing(_))
             || matches!(self, Self::Unlisted(Candidate { is_asked_for: false, is_confirmed: false, .. }))
     }
 
@@ -113,9 +115,13 @@ impl Kind {
             Self::Document(needs) => needs.is_met(shows),
             Self::Password => has(OF_ACCOUNT | PERSONAL),
             Self::Binary(needed) => has(needed),
-            Self::Odd | Self::Unusual | Self::Number | Self::CardDetail | Self::AmongHidden | Self::Title => {
-                false
-            }
+            Self::BelowThing(_)
+            | Self::Odd
+            | Self::Unusual
+            | Self::Number
+            | Self::CardDetail
+            | Self::AmongHidden
+            | Self::Title => false,
         }
     }
 }

@@ -1,0 +1,70 @@
+//! People below the key of a thing, and values that another field has by chance.
+
+use crate::marked::check_texts;
+
+#[test]
+fn a_persons_record_counts_whatever_its_list_is_called() {
+    for key in
+        ["customerList", "patient_list", "mailing_list", "waiting_list", "team", "sales_team", "applications"]
+    {
+        check_texts(&[
+            &format!(
+                r#"{{"{key}": [{{"name": "«PERSON Ulf Brandvold»", "email": "«EMAIL_ADDRESS u1@x.org»", "city": "«LOCATION Truro»"}}]}}"#
+            ),
+            &format!(
+                "{key}:\n  - name: «PERSON Ulf Brandvold»\n    email: «EMAIL_ADDRESS u1@x.org»\n  - name: «PERSON Isolde Pennington»\n    email: null\n"
+            ),
+            &format!(
+                "INSERT INTO {key} (name, email) VALUES ('«PERSON Ulf Brandvold»', '«EMAIL_ADDRESS u1@x.org»');"
+            ),
+        ]);
+    }
+    check_texts(&[
+        r#"{"patient_list": [{"name": "«PERSON Isolde Pennington»", "room": 4}]}"#,
+        r#"{"event": {"name": "«PERSON Ulf Brandvold»", "dob": "«DATE_OF_BIRTH 1980-01-02»", "city": "«LOCATION Truro»"}}"#,
+        r#"{"project": [{"name": "«PERSON Sarah Jones»", "email": "«EMAIL_ADDRESS s1@x.org»"}]}"#,
+        r#"{"vendor": {"name": "«PERSON Ulf Brandvold»", "email": "«EMAIL_ADDRESS ulf.brandvold@x.org»"}}"#,
+    ]);
+}
+
+#[test]
+fn a_things_own_name_and_town_stay() {
+    check_texts(&[
+        r#"{"team": {"name": "Night Owls"}, "mailing_list": {"name": "Weekly Digest"}}"#,
+        r#"{"teams": [{"name": "Platform", "email": "«EMAIL_ADDRESS platform@x.org»"}]}"#,
+        r#"{"company": {"name": "Acme Widgets", "email": "«EMAIL_ADDRESS aw@x.org»", "city": "Leeds"}}"#,
+        r#"{"product": {"name": "Earl Grey", "price": 3, "email": "«EMAIL_ADDRESS u1@x.org»"}}"#,
+        r#"{"event": {"name": "Anna Karenina", "guest_name": "«PERSON Ulf Brandvold»", "email": "«EMAIL_ADDRESS u1@x.org»"}}"#,
+    ]);
+}
+
+#[test]
+fn a_region_or_a_figure_that_equals_a_masked_value_stays() {
+    check_texts(&[
+        "ship_name,ship_country,region_manager\n«PERSON France restauration»,France,«PERSON France»\n",
+        r#"[{"full_name": "«PERSON Virginia Okonkwo»", "state": "Virginia", "note": "«PERSON Virginia»"}]"#,
+        "order_id,zip,total_cents,note\n10001,«LOCATION 10002»,2500,\n10002,«LOCATION 60601»,10002,to «LOCATION 10002»\n",
+        "INSERT INTO a (id, zip) VALUES (1, '«LOCATION 10002»');\nINSERT INTO b (order_id, qty) VALUES (10002, 1);\n",
+    ]);
+}
+
+#[test]
+fn a_width_is_no_value_of_its_field() {
+    check_texts(&[
+        r#"{"columnWidths": {"phone": 140, "dob": 100}, "maxLength": {"password": 128}, "order": {"cvv": «CARD_SECURITY_CODE 123»}}"#,
+    ]);
+}
+
+#[test]
+fn a_list_of_contacts_needs_no_common_given_name() {
+    let names = ["Sunniva Haraldsen", "Seun Bankole", "Thorben Rasmussen"];
+    for layout in ["NAME, ADDRESS, «PHONE_NUMBER +44 7700 90040#»\n", "- NAME, ADDRESS\n", "NAME - ADDRESS\n"]
+    {
+        let row = |(index, name): (usize, &str)| {
+            let row = layout.replace("NAME", &format!("«PERSON {name}»"));
+            row.replace("ADDRESS", "«EMAIL_ADDRESS c#@x.org»").replace('#', &index.to_string())
+        };
+        let rows = String::from_iter(names.into_iter().enumerate().map(row));
+        check_texts(&[&rows, &format!("# Friends\n\n{rows}")]);
+    }
+}
