@@ -9,21 +9,21 @@ fn a_persons_record_counts_whatever_its_list_is_called() {
     {
         check_texts(&[
             &format!(
-                r#"{{"{key}": [{{"name": "«PERSON Ulf Brandvold»", "email": "«EMAIL_ADDRESS u1@x.org»", "city": "«LOCATION Truro»"}}]}}"#
+                r#"{{"{key}": [{{"name": "«PERSON Sunniva Haraldsen»", "email": "«EMAIL_ADDRESS u1@x.org»", "city": "«LOCATION Truro»"}}]}}"#
             ),
             &format!(
-                "{key}:\n  - name: «PERSON Ulf Brandvold»\n    email: «EMAIL_ADDRESS u1@x.org»\n  - name: «PERSON Isolde Pennington»\n    email: null\n"
+                "{key}:\n  - name: «PERSON Sunniva Haraldsen»\n    email: «EMAIL_ADDRESS u1@x.org»\n  - name: «PERSON Isolde Pennington»\n    email: null\n"
             ),
             &format!(
-                "INSERT INTO {key} (name, email) VALUES ('«PERSON Ulf Brandvold»', '«EMAIL_ADDRESS u1@x.org»');"
+                "INSERT INTO {key} (name, email) VALUES ('«PERSON Sunniva Haraldsen»', '«EMAIL_ADDRESS u1@x.org»');"
             ),
         ]);
     }
     check_texts(&[
         r#"{"patient_list": [{"name": "«PERSON Isolde Pennington»", "room": 4}]}"#,
-        r#"{"event": {"name": "«PERSON Ulf Brandvold»", "dob": "«DATE_OF_BIRTH 1980-01-02»", "city": "«LOCATION Truro»"}}"#,
+        r#"{"event": {"name": "«PERSON Sunniva Haraldsen»", "dob": "«DATE_OF_BIRTH 1980-01-02»", "city": "«LOCATION Truro»"}}"#,
         r#"{"project": [{"name": "«PERSON Sarah Jones»", "email": "«EMAIL_ADDRESS s1@x.org»"}]}"#,
-        r#"{"vendor": {"name": "«PERSON Ulf Brandvold»", "email": "«EMAIL_ADDRESS ulf.brandvold@x.org»"}}"#,
+        r#"{"vendor": {"name": "«PERSON Sunniva Haraldsen»", "email": "«EMAIL_ADDRESS sunniva.haraldsen@x.org»"}}"#,
     ]);
 }
 
@@ -34,7 +34,7 @@ fn a_things_own_name_and_town_stay() {
         r#"{"teams": [{"name": "Platform", "email": "«EMAIL_ADDRESS platform@x.org»"}]}"#,
         r#"{"company": {"name": "Acme Widgets", "email": "«EMAIL_ADDRESS aw@x.org»", "city": "Leeds"}}"#,
         r#"{"product": {"name": "Earl Grey", "price": 3, "email": "«EMAIL_ADDRESS u1@x.org»"}}"#,
-        r#"{"event": {"name": "Anna Karenina", "guest_name": "«PERSON Ulf Brandvold»", "email": "«EMAIL_ADDRESS u1@x.org»"}}"#,
+        r#"{"event": {"name": "Anna Karenina", "guest_name": "«PERSON Sunniva Haraldsen»", "email": "«EMAIL_ADDRESS u1@x.org»"}}"#,
     ]);
 }
 
