@@ -28,7 +28,7 @@ use std::{
     sync::Arc,
 };
 
-use aesp_detect::{Finding, Qualifier, with_covered};
+use aesp_detect::{Finding, Qualifier, REMEMBERED, REPEATED, with_covered};
 use aesp_proto::PrincipalId;
 use aesp_storage::TenantKeys;
 
@@ -258,7 +258,7 @@ impl<'a> Party<'a> {
             && (conflicts::has_conflict(&members) || conflicts::has_joined_names(&members))
         {
             Shape::People
-        } else if addresses <= 1 || (is_main && names == 1) {
+        } else if addresses <= 1 || (is_main && (names == 1 || has_one_name_in_fields(&members))) {
             Shape::Person
         } else if names == 0 {
             Shape::Addresses
@@ -412,6 +412,12 @@ fn count_names(members: &[Member<'_>]) -> usize {
     let names = names_of(members);
     let full_names = names.iter().filter(|name| name.contains(' ')).count();
     if full_names > 1 || names.len() - full_names > NAME_PARTS { 2 } else { usize::from(!names.is_empty()) }
+}
+
+/// Returns whether all names but one are only mentioned, as in a note "referred by …".
+fn has_one_name_in_fields(members: &[Member<'_>]) -> bool {
+    let is_mentioned = |member: &Member<'_>| [REPEATED, REMEMBERED].contains(&member.finding.rule);
+    count_names(&Vec::from_iter(members.iter().copied().filter(|member| !is_mentioned(member)))) == 1
 }
 
 fn is_address(finding: &Finding) -> bool {

@@ -170,6 +170,7 @@ impl Remembered {
         let bare = bare.filter(|name| is_distinctive(name));
         let national =
             if finding.data_type.name == "PHONE_NUMBER" { phones::national(&finding.value) } else { None };
+        let significant = national.as_ref().and_then(|_| phones::significant(&finding.value));
         let postcode = postal::is_distinct_postcode(&finding.value).then(|| finding.value.replace(' ', ""));
         let dialled = national.is_some().then(|| finding.value.replacen('+', "00", 1));
         let values = [
@@ -178,6 +179,7 @@ impl Remembered {
             damaged.as_deref(),
             joined.as_deref(),
             national.as_deref(),
+            significant.as_deref(),
             dialled.as_deref(),
             postcode.as_deref(),
         ];

@@ -226,7 +226,10 @@ impl Holds {
                 continue;
             }
             let ownership = row.ownership()?;
-            let one_person = ownership.owners.get(..ownership.certain).unwrap_or_default();
+            // An address has other owners only in one person's record, also if a note there names somebody else.
+            let is_address = row.data_type == "EMAIL_ADDRESS";
+            let count = if is_address { ownership.owners.len() } else { ownership.certain };
+            let one_person = ownership.owners.get(..count).unwrap_or_default();
             if one_person.contains(&self.subject)
                 && let Some(hold) = self.hold_on(one_person)
             {

@@ -83,3 +83,18 @@ async fn an_account_that_got_a_held_persons_data_in_clear_is_not_erased() {
     assert!(refusal.message().contains(&hold.to_string()), "{refusal}");
     fixture.erase(BOB).await.unwrap();
 }
+
+#[tokio::test]
+async fn a_hold_blocks_an_erasure_by_another_identifier_of_a_row_that_mentions_somebody() {
+    let fixture = Fixture::new().await;
+    let phone = "+44 7700 900504";
+    let rows = json!([
+        { "full_name": "Kerensa Bolitho", "email": ADA },
+        { "full_name": "Denzil Roskilly", "email": BOB, "phone": phone, "notes": "Referred by Kerensa Bolitho" },
+    ]);
+    fixture.tokenized(SESSION, &rows).await;
+    fixture.hold(BOB).await;
+    let refusal = Holds::check(&fixture.store, TENANT, fixture.subject(phone).await).await.err().unwrap();
+    assert_eq!(refusal.code(), ErrorCode::RetentionPolicyViolation);
+    assert!(Holds::check(&fixture.store, TENANT, fixture.subject(ADA).await).await.is_ok());
+}

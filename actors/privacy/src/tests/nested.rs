@@ -43,3 +43,21 @@ async fn an_item_that_is_another_person_keeps_his_values() {
     let friend = json!({ "name": "Piet Haverkorn", "email": PIET, "card_number": CARD });
     assert_eq!(remains("friends", &friend, ["/card_number", "/name"]).await, [true, true]);
 }
+
+#[tokio::test]
+async fn her_second_address_is_erased_though_her_record_mentions_somebody() {
+    let fixture = Fixture::new().await;
+    let rows = json!([
+        { "name": "Ada Byron", "email": ADA, "email2": "ab@work.example", "notes": "referred by Piet Haverkorn" },
+        { "name": "Piet Haverkorn", "email": PIET },
+    ]);
+    let card = "BEGIN:VCARD\nFN:Ada Byron\nEMAIL:ada@example.org\nEMAIL:ab@home.example\nX-ABRELATEDNAMES:Clemo Foss\nEND:VCARD\n";
+    let tokens = fixture.tokenized(SESSION, &rows).await;
+    let masked = fixture.tokenized(SESSION, &json!(card)).await;
+    let second = json!(masked.as_str().unwrap().lines().nth(3).unwrap().strip_prefix("EMAIL:").unwrap());
+    assert!(fixture.reverses(SESSION, &second).await);
+    fixture.erase(ADA).await.unwrap();
+    assert!(!fixture.reverses(SESSION, &tokens[0]["email2"]).await);
+    assert!(!fixture.reverses(SESSION, &second).await);
+    assert!(fixture.reverses(SESSION, &tokens[1]["email"]).await);
+}

@@ -30,7 +30,7 @@ pub const SIGNS: [&str; 13] = [
 /// The signs that begin a statement, each with what stands right before its quoted password.
 const STATEMENTS: [(&str, &[&str]); 4] = [
     ("identified with ", &[" by "]),
-    ("set password for ", &["= ", "="]),
+    ("set password for ", &["password(", "= ", "="]),
     ("convertto-securestring ", &["-string ", "securestring "]),
     ("= crypt(", &["("]),
 ];

@@ -76,3 +76,13 @@ pub(crate) fn lists_name_services(value: &str) -> bool {
     const SERVICES: [&str; 8] = ["files", "compat", "systemd", "sss", "ldap", "nis", "winbind", "db"];
     value.starts_with(['f', 'c', 's']) && value.split(' ').all(|word| SERVICES.contains(&word))
 }
+
+/// Returns whether a text is like `your-key` or `password_here`, and has no word that somebody made up. `lower` is in lower case.
+pub(crate) fn asks_for_value(text: &str, lower: &str) -> bool {
+    let is_made_up = |word: &str| {
+        [char::is_lowercase, char::is_uppercase, char::is_numeric].into_iter().all(|kind| word.contains(kind))
+    };
+    let asks = ["your_", "your-", "your "].iter().any(|part| lower.contains(part))
+        || ["_here", "-here", " here"].iter().any(|ending| lower.ends_with(ending));
+    asks && !text.split(['_', '-', ' ']).any(is_made_up)
+}

@@ -54,6 +54,11 @@ pub fn national(number: &str) -> Option<String> {
     Some(if has_trunk_zero(code) { format!("0{}", rest.trim_start_matches('0')) } else { rest.to_owned() })
 }
 
+/// Returns its digits without a country code or a leading zero, as Spain writes them, and as a spreadsheet leaves them.
+pub fn significant(number: &str) -> Option<String> {
+    national(number)?.strip_prefix('0').map(String::from)
+}
+
 /// Returns whether a value under a key such as `phone` is a screen's width or a model: `480px`, `Galaxy S24`.
 pub fn is_about_device(value: &str) -> bool {
     let is_number = |text: &str| text.parse::<f32>().is_ok();

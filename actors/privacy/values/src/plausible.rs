@@ -24,9 +24,8 @@ const COMMON: [&str; 16] = [
     "test", "admin", "root", "password", "secret", "default", "postgres", "guest", "demo", "example", "will", "may", "main", "home", "new", "text",
 ];
 #[rustfmt::skip]
-const PLACEHOLDER_PARTS: [&str; 11] =
-    ["your_", "your-", "your ", "placeholder", "redacted", "xxxx", "...", "…", "replace_me", "replace-me", "replaceme"];
-const PLACEHOLDER_ENDINGS: [&str; 3] = ["_here", "-here", " here"];
+const PLACEHOLDER_PARTS: [&str; 8] =
+    ["placeholder", "redacted", "xxxx", "...", "…", "replace_me", "replace-me", "replaceme"];
 /// The longest value that is sought in the rest of its document.
 const MAX_REPEATED_BYTES: usize = 1_024;
 
@@ -309,9 +308,9 @@ pub fn password(value: &str) -> bool {
         lower.strip_prefix('[').and_then(|rest| rest.strip_suffix(']')).is_some_and(is_secret_name);
     let is_crossed_out = lower.chars().filter(|sign| sign.is_alphanumeric()).all(|letter| letter == 'x');
     let is_placeholder = PLACEHOLDER_PARTS.iter().any(|part| lower.contains(part))
-        || PLACEHOLDER_ENDINGS.iter().any(|ending| lower.ends_with(ending))
+        || passwords::asks_for_value(value, &lower)
         || (lower.starts_with("your") && is_secret_name(&lower))
-        || matches!(lower.as_str(), "password" | "todo" | "fixme");
+        || matches!(lower.as_str(), "password" | "todo" | "fixme" | "passed" | "failed" | "skipped");
     let is_link = lower.starts_with("https://") || lower.starts_with("http://");
     let constant = lower.strip_prefix("0x").and_then(|digits| u32::from_str_radix(digits, 16).ok());
     let is_other = (is_reference && !is_generated(value))

@@ -5,12 +5,14 @@
 
 mod addresses;
 mod details;
+mod odd_numbers;
 
 use std::ops::Range;
 
 use aesp_decode::words::{run_end, run_start};
 use aesp_records::{Event, HeadlessTable, table_around};
 use aesp_values::{
+    everyday,
     given_names::{self, letters},
     mailbox::Mailbox,
     names, passwords, plausible, things,
@@ -26,9 +28,10 @@ const MIN_DISTINCT_ROWS: usize = 3;
 const MAX_NAME_BYTES: usize = 48;
 /// A later date is more likely that of an order or a contract.
 const BIRTH_YEARS: Range<u16> = 1900..2010;
-pub(super) struct Cell {
+
+pub(super) struct Cell<'d> {
     pub(super) span: Range<usize>,
-    pub(super) data_type: &'static str,
+    pub(super) data_type: &'d str,
 }
 
 /// Returns whether a hit names one person. As a whole cell, a national phone number is certain enough.
@@ -37,7 +40,7 @@ pub(super) fn is_identifier(hit: &Hit<'_>) -> bool {
 }
 
 /// Returns the personal values and passwords in the rows that have no key among a text's records. `identifiers` are in order.
-pub(super) fn personal_cells(text: &str, events: &[Event<'_>], identifiers: &[Hit<'_>]) -> Vec<Cell> {
+pub(super) fn personal_cells<'d>(text: &str, events: &[Event<'_>], identifiers: &[Hit<'d>]) -> Vec<Cell<'d>> {
     let keyed_end = |event: &Event<'_>| match event {
         Event::Value(value) if value.key.as_ref().is_some_and(|key| !key.is_empty()) => Some(value.span.end),
         _ => None,
@@ -56,7 +59,9 @@ pub(super) fn personal_cells(text: &str, events: &[Event<'_>], identifiers: &[Hi
             && let Some(found) = table_around(text, anchor, floor)
         {
             floor = found.end;
-            cells.extend(Table::new(text, found, identifiers, &keyed_ends).personal_cells());
+            let table = Table::new(text, found, identifiers, &keyed_ends);
+            cells.extend(table.personal_cells());
+            cells.extend(table.odd_numbers(identifiers));
         }
     }
     cells
@@ -115,6 +120,12 @@ fn is_name(value: &str) -> bool {
         && (value.contains(' ') || !value.starts_with(char::is_lowercase))
         && !things::names_thing(value)
         && !names::is_salutation(value)
+}
+
+/// In a column of names, one may be in lower case.
+fn is_among_names(value: &str) -> bool {
+    let is_word = || value.len() > 2 && value.chars().all(char::is_lowercase) && plausible::present(value);
+    is_name(value) || (is_word() && !everyday::is_stand_in(value))
 }
 
 fn is_amount(value: &str) -> bool {
@@ -192,12 +203,12 @@ impl<'t> Table<'t> {
         column: usize,
         test: fn(&str) -> bool,
         data_type: &'static str,
-    ) -> impl Iterator<Item = Cell> {
+    ) -> impl Iterator<Item = Cell<'static>> {
         let spans = self.rows.iter().map(move |row| row.cells[column].clone());
         spans.filter(move |span| test(&self.text[span.clone()])).map(move |span| Cell { span, data_type })
     }
 
-    fn personal_cells(&self) -> Vec<Cell> {
+    fn personal_cells(&self) -> Vec<Cell<'static>> {
         if self.rows.is_empty() {
             return Vec::new();
         }
@@ -212,7 +223,7 @@ impl<'t> Table<'t> {
         let address = self.address_columns();
         cells.extend(self.phone_cells());
         for column in names.into_iter().filter(|column| !address.has(*column)) {
-            cells.extend(self.cells(column, is_name, "PERSON"));
+            cells.extend(self.cells(column, is_among_names, "PERSON"));
         }
         let births = (0..self.width()).find(|column| self.has_mostly(*column, may_be_birth_date));
         if let Some(column) = births

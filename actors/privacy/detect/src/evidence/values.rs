@@ -155,6 +155,9 @@ impl<'d> Evidence<'d> {
                 {
                     self.unusual(scope, key, rule, leaf)
                 }
+                (None, Some(_)) if key.stem == Some(Stem::Contact) && is_long_number(leaf.text) => {
+                    self.untyped_number(scope, leaf)
+                }
                 // A farm or a hamlet.
                 (None, Some(rule)) if is_address_of_one_word(rule, leaf) => {
                     self.odd(scope, rule, Kind::Place, leaf)
@@ -177,9 +180,7 @@ impl<'d> Evidence<'d> {
                 (None, None)
                     if leaf.place == Place::Text && !key.is_serial() && is_long_number(leaf.text) =>
                 {
-                    let untyped =
-                        Hit::new(0, leaf.text.len(), &self.detector.builtin.token, ODD, Basis::Surroundings);
-                    self.doubt(scope, untyped, Kind::Number, leaf);
+                    self.untyped_number(scope, leaf)
                 }
                 (None, None) if unlisted::may_be_name(leaf.text) => self.unlisted(scope, leaf),
                 (None, None) => {}
@@ -200,6 +201,11 @@ impl<'d> Evidence<'d> {
             self.keep_displaced(leaf, key, displaced);
             self.show(scope, key, leaf);
         }
+    }
+
+    fn untyped_number(&mut self, scope: &Scope<'d>, leaf: &Leaf<'_>) {
+        let untyped = Hit::new(0, leaf.text.len(), &self.detector.builtin.token, ODD, Basis::Surroundings);
+        self.doubt(scope, untyped, Kind::Number, leaf);
     }
 
     /// Notes a value that counts although it lacks its key's form.
@@ -390,7 +396,8 @@ impl<'d> Evidence<'d> {
         }
         scope.shows |= if hit.is_location() { ADDRESS } else { 0 };
         let mut types = key.rules.iter().map(|rule| &**rule).chain(key.weak).map(|rule| &rule.data_type);
-        if !hit.is_shield() && (!key.is_field() || types.any(|data_type| data_type == hit.data_type)) {
+        let takes_any = !key.is_field() || key.stem == Some(Stem::Contact);
+        if !hit.is_shield() && (takes_any || types.any(|data_type| data_type == hit.data_type)) {
             self.doubts.count_finding(scope.column, hit.data_type);
         }
     }

@@ -63,7 +63,7 @@ impl<'t> Reading<'t> {
 
 #[inline]
 fn inflected_stem(word: &str) -> Option<&str> {
-    let stem = word.strip_suffix('s')?;
+    let stem = word.strip_suffix(['s', '¹', '²', '³'])?;
     (stem.len() >= MIN_STEM_BYTES && stem.starts_with(char::is_uppercase)).then_some(stem)
 }
 
@@ -113,7 +113,7 @@ impl Remembered {
         Ok(longest)
     }
 
-    /// Finds a name of one word in its genitive or plural, without the `s`: `Müllers Konto`, `the Polglases`.
+    /// Finds a name of one word in its genitive or plural, or before a footnote's mark: `Müllers Konto`, `the Polglases`.
     #[inline]
     pub(super) fn inflected(
         &self,

@@ -746,3 +746,9 @@ fn payment_forms_and_customer_lists_have_keys_of_their_own() {
         "Get-Item -Name \"Big Thing\"\n-Surname is required\n",
     ]);
 }
+
+#[test]
+fn a_number_stays_hidden_without_its_country_code_and_its_zero() {
+    let later = after("last_name,phone\nAngove,+34 612 345 678\nKeast,+44 7700 900123\n");
+    assert_eq!(later("x 612 345 678 y 7700900123 Angove²"), "x [PHONE_NUMBER] y [PHONE_NUMBER] [PERSON]²");
+}

@@ -68,3 +68,19 @@ fn a_list_of_contacts_needs_no_common_given_name() {
         check_texts(&[&rows, &format!("# Friends\n\n{rows}")]);
     }
 }
+
+#[test]
+fn a_column_of_numbers_is_judged_as_a_whole_without_a_heading_for_them() {
+    check_texts(&[
+        "1,«PERSON Steven»,«PERSON King»,«PHONE_NUMBER 415-555-0100»\n2,«PERSON David»,«PERSON Yang»,«PHONE_NUMBER 415-555-0101»\n3,«PERSON John»,«PERSON Singh»,«PHONE_NUMBER 555-0107»\n4,«PERSON tavish»,«PERSON Quennell»,«PHONE_NUMBER 415-555-0102»\n",
+        "1,«US_SSN 536-90-4399»,20240102\n2,«US_SSN 536-90-4398»,20240103\n3,«US_SSN 536904397»,20240104\n",
+        "id,contact\n1,«PHONE_NUMBER +44 7700 900123»\n2,«PHONE_NUMBER +44 7700 900124»\n3,«PHONE_NUMBER 7700 900126»\n",
+    ]);
+}
+
+#[test]
+fn a_constructor_on_a_line_of_its_own_is_no_row() {
+    check_texts(&[
+        "INSERT INTO customers VALUES\n  (101,'«PERSON Tavish»','«PERSON Quennell»',PHONE_LIST_TYP\n  ('«PHONE_NUMBER +1 317 555 4104»'),'us','«EMAIL_ADDRESS Tavish.Quennell@x.org»');\n",
+    ]);
+}

@@ -201,3 +201,12 @@ fn what_a_browser_script_types_has_the_key_of_its_field() {
         "cy.get('#password').clear();\ncy.focused().type('Heron-77x');\n",
     ]);
 }
+
+#[test]
+fn a_password_is_told_from_a_placeholder_and_a_verdict() {
+    check(&[
+        "password: «PASSWORD Xk3plum9zQ-here»\napi_key: your-api-key-here\nsecret: YOUR_S3_KEY\n",
+        "SET PASSWORD FOR 'a'@'%' = PASSWORD('«PASSWORD Zk3plum9zQ»');\n",
+        "test_reset_password: FAILED\ntest_api_key: PASSED\n",
+    ]);
+}

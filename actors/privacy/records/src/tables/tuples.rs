@@ -8,6 +8,8 @@ use super::HeadlessTable;
 const MAX_BYTES: usize = 4_096;
 /// How many brackets before a place are tried as the start of its tuple.
 const MAX_TRIES: usize = 16;
+/// With the indentation after it.
+const MAX_TYPE_BYTES: usize = 64;
 /// With the marks of a diff.
 const BETWEEN: [char; 8] = [',', ';', ' ', '\t', '\r', '\n', '+', '-'];
 
@@ -62,7 +64,10 @@ fn beginning_in(text: &str, range: Range<usize>) -> impl Iterator<Item = Tuple> 
 pub(crate) fn read(text: &str, start: usize) -> Option<Tuple> {
     let bytes = text.as_bytes();
     let is_call = bytes[..start].last().is_some_and(|last| last.is_ascii_alphanumeric() || *last == b'_');
-    if (is_call && !text[..start].ends_with(" VALUES")) || bytes.get(start) != Some(&b'(') {
+    if bytes.get(start) != Some(&b'(')
+        || (is_call && !text[..start].ends_with(" VALUES"))
+        || follows_type(text, start)
+    {
         return None;
     }
     let mut cells = Vec::new();
@@ -89,6 +94,13 @@ pub(crate) fn read(text: &str, start: usize) -> Option<Tuple> {
         }
     }
     None
+}
+
+/// Returns whether a bracket follows a constructor's name in a row, with a line break between them: `,phone_list_typ`.
+fn follows_type(text: &str, bracket: usize) -> bool {
+    let before = text[text.ceil_char_boundary(bracket.saturating_sub(MAX_TYPE_BYTES))..bracket].trim_end();
+    let rest = before.trim_end_matches(|sign: char| sign.is_ascii_alphanumeric() || sign == '_');
+    before[rest.len()..].contains('_') && rest.trim_end().ends_with(',')
 }
 
 /// Returns a string without its quotes, or a number. Any other cell is empty.

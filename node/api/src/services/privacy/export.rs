@@ -7,7 +7,10 @@ use aesp_call::{Granted, View};
 use aesp_privacy::{SubjectName, SubjectTokens, is_about, next_session};
 use aesp_proto::{
     Error, PrincipalId, SessionId, TenantId,
-    v1::{EventType, ExportDataSubjectRequest, ExportDataSubjectResponse as Page, SubjectRequestKind},
+    v1::{
+        EventType, ExportDataSubjectRequest, ExportDataSubjectResponse as Page, SubjectRequestKind,
+        SubjectReview,
+    },
 };
 use aesp_storage::Blind;
 use data_encoding::HEXLOWER;
@@ -17,6 +20,8 @@ use crate::services::parse;
 
 const REQUESTS: usize = 1_000;
 const EVENTS: usize = 200;
+/// How many pages without data one request goes past.
+const EMPTY_PAGES: usize = 100;
 
 impl Privacy {
     async fn exported_subject(&self, tenant: TenantId, named: &str) -> Result<PrincipalId, Error> {
@@ -41,7 +46,7 @@ impl Privacy {
             let alone = aesp_privacy::check_one_person(&base.store, tenant, subject, &asked.subject).await;
             base.settled(granted, EventType::DataAccess, &resource, alone).await?;
         }
-        let page = self.page(tenant, subject, &asked.cursor).await;
+        let page = self.next_filled_page(tenant, subject, &asked.cursor).await;
         base.was_read(granted, resource.clone(), page.as_ref().err().map(Error::code)).await?;
         let page = page?;
         if page.next_cursor.is_empty() {
@@ -63,6 +68,23 @@ impl Privacy {
             });
             closed.await?;
             base.access.still(granted).await?;
+        }
+        Ok(page)
+    }
+
+    /// Goes past the pages without data, since each page that is sent is an audit event.
+    async fn next_filled_page(
+        &self,
+        tenant: TenantId,
+        subject: PrincipalId,
+        cursor: &str,
+    ) -> Result<Page, Error> {
+        let mut page = self.page(tenant, subject, cursor).await?;
+        for _ in 0..EMPTY_PAGES {
+            if page.next_cursor.is_empty() || !is_empty(&page) {
+                break;
+            }
+            page = self.page(tenant, subject, &page.next_cursor).await?;
         }
         Ok(page)
     }
@@ -214,4 +236,14 @@ impl Privacy {
         let next = self.base.store.run(move |tx| Box::pin(next_session(tx, tenant, subject, after))).await?;
         Ok(next.map_or("about:".into(), |session| format!("tokens:{session}:")))
     }
+}
+
+fn is_empty(page: &Page) -> bool {
+    let empty = Page {
+        subject_id: page.subject_id.clone(),
+        next_cursor: page.next_cursor.clone(),
+        needs_review: page.needs_review.as_ref().map(|_| SubjectReview::default()),
+        ..Page::default()
+    };
+    *page == empty
 }

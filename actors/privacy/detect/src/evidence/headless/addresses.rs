@@ -62,7 +62,7 @@ impl Table<'_> {
         usual > 0 && 4 * usual >= self.values(column).count()
     }
 
-    pub(super) fn address_cells(&self, address: &AddressColumns) -> Vec<Cell> {
+    pub(super) fn address_cells(&self, address: &AddressColumns) -> Vec<Cell<'static>> {
         let mut cells = Vec::new();
         for column in 0..self.width() {
             let test: fn(&str) -> bool = if address.postcode == Some(column) {

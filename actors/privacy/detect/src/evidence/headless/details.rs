@@ -28,7 +28,7 @@ impl Table<'_> {
     }
 
     /// Returns the phone numbers without separators, which elsewhere are any numbers.
-    pub(super) fn phone_cells(&self) -> Vec<Cell> {
+    pub(super) fn phone_cells(&self) -> Vec<Cell<'static>> {
         let columns =
             (1..self.width()).filter(|column| self.has_mostly(*column, plausible::plain_national_phone));
         columns
@@ -47,7 +47,7 @@ impl Table<'_> {
     }
 
     /// Returns the passwords in rows of people or of logins. A first column has ids, which may look the same.
-    pub(super) fn password_cells(&self, has_names: bool) -> Vec<Cell> {
+    pub(super) fn password_cells(&self, has_names: bool) -> Vec<Cell<'static>> {
         let has_logins = || {
             self.rows.iter().all(|row| row.mailbox.is_some())
                 || (self.rows.len() > 1
