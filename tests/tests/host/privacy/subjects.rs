@@ -5,7 +5,10 @@ use std::{
     sync::{Arc, Mutex},
 };
 
-use aesp_sdk::{ErrorCode, v1::QueryEventsRequest};
+use aesp_sdk::{
+    ErrorCode,
+    v1::{ExportDataSubjectRequest, QueryEventsRequest},
+};
 use aesp_tests::{Contract, HostOptions, Trio, Worker, World, until};
 use anyhow::ensure;
 use axum::{Router, body::Bytes, routing::post};
@@ -297,4 +300,18 @@ async fn a_pasted_identifier_names_the_same_subject_as_a_typed_one() {
 
     officer.run(&format!("audit hold place --subject {pasted} --reason case")).await;
     assert!(fails(officer.command("privacy erase --subject +442079460933")).await.contains("legal hold"));
+}
+
+#[tokio::test]
+async fn an_export_sends_no_page_without_data_but_its_last() {
+    let world = World::new().await.unwrap();
+    let officer = world.acme.account("officer", &["tenant-admin"]).await.unwrap();
+    let officer = officer.client(&world.host).unwrap();
+    let mut request = ExportDataSubjectRequest { subject: "ada@example.org".into(), ..Default::default() };
+    let first = officer.privacy().export_data_subject(request.clone()).await.unwrap().into_inner();
+    assert!(!first.left_out.is_empty());
+    // She has no requests and no sessions, so only events can follow.
+    request.cursor = first.next_cursor;
+    let second = officer.privacy().export_data_subject(request).await.unwrap().into_inner();
+    assert!(second.next_cursor.is_empty() || !second.events.is_empty(), "{second:?}");
 }
