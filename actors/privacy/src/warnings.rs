@@ -21,6 +21,8 @@ const SEVERAL: &str = "The export has different names or e-mail addresses. Check
 const OTHER_SPELLING: &str = "The Host also has data under this number's other spelling, with or without (0). Erase the number again to reach it.";
 const REPEATED: &str = "The subject was erased before, so this erasure can't count all that is still reversible. Keep the earlier certificate with this one, \
      and erase the person's other identifiers too.";
+const NO_RECIPIENTS: &str = "The export names no recipients, although a session had the subject's data. A result about more than 10,000 identifiers records none. \
+     Look up the sessions of the export's values: aesp audit search --session ID";
 const REVIEW: &str = "Review needs_review before you pass the export on. It has what is linked to this person but may be somebody else's: remove what is.";
 
 /// Returns a warning if a subject is named in a way that misses data: by a person's name, or by one form of a phone number.
@@ -175,6 +177,9 @@ pub fn export_warnings(named: &str, export: &ExportDataSubjectResponse) -> Vec<S
     }
     warnings.extend(identifier_warning(named));
     warnings.extend(other_identifiers_warning(named, export));
+    if export.recipients.is_empty() && export.values.iter().any(|value| !value.session_id.is_empty()) {
+        warnings.push(NO_RECIPIENTS.to_owned());
+    }
     if addresses.len() > 1 || has_different_names(names) {
         warnings.push(SEVERAL.to_owned());
     }
@@ -227,6 +232,15 @@ mod tests {
         let needs_review = Some(SubjectReview { values, ..SubjectReview::default() });
         let export = ExportDataSubjectResponse { needs_review, ..ExportDataSubjectResponse::default() };
         assert_eq!(export_warnings("C-17", &export), [REVIEW]);
+    }
+
+    #[test]
+    fn values_of_a_session_without_recipients_warn() {
+        let values = vec![aesp_proto::v1::SubjectValue { session_id: "ses_1".into(), ..Default::default() }];
+        let mut export = ExportDataSubjectResponse { values, ..ExportDataSubjectResponse::default() };
+        assert_eq!(export_warnings("C-17", &export), [NO_RECIPIENTS]);
+        export.recipients.push(Default::default());
+        assert!(export_warnings("C-17", &export).is_empty());
     }
 
     #[test]

@@ -15,7 +15,10 @@ const EVERYDAY: &str = "april|art|august|bank|banks|bar|base|bath|bell|best|bill
     hill|hope|house|jan|job|jun|june|key|keys|king|lake|lane|large|last|law|light|line|link|list|little|lock|long|love|low|major|man|march|\
     mark|marks|master|max|miles|min|mobile|more|nice|normal|north|orange|page|park|parent|pass|path|place|point|pool|port|post|power|price|\
     read|reader|reading|red|rich|root|rose|row|royal|ruby|run|sale|self|set|sharp|short|small|son|south|spring|stack|star|start|state|still|\
-    stone|storm|story|street|strong|summer|sun|swift|ten|the|tree|true|van|wall|ward|way|weeks|well|west|white|winter|wood|young";
+    stone|storm|story|street|strong|summer|sun|swift|ten|the|tree|true|van|wall|ward|way|weeks|well|west|white|winter|wood|young|\
+    batch|bold|boot|buffer|button|chain|chip|clock|cloud|counter|cursor|dash|drive|driver|fetch|flag|forward|header|hook|just|kind|\
+    letter|level|loop|marker|marshal|match|merge|mesh|mode|next|node|pack|ping|pipe|plant|press|quick|race|ready|ring|rule|rush|rust|\
+    safe|salt|seal|seed|shell|shift|sign|skip|slack|speed|stamp|step|stream|tab|tag|tape|thread|track|wait|watch|wheel|wing|word|work";
 /// What systems and testers write in place of a name.
 const STAND_INS: &str = "account|admin|administrator|anon|anonymised|anonymized|anonymous|archived|billing|blank|business|buyer|client|\
     company|contact|customer|default|deleted|demo|disabled|dummy|duplicate|employee|empty|erased|error|example|fake|finance|former|guest|\

@@ -273,3 +273,14 @@ pub fn with_digraphs(name: &str) -> Option<String> {
     };
     Some(DIGRAPHS.iter().fold(name.to_owned(), respell))
 }
+
+/// Returns whether a full name has a maiden name or a nickname: `Cumings, Mrs. John (Florence Thayer)`, `Catherine "Carrie" Johnston`.
+pub fn has_other_name(value: &str) -> bool {
+    const MARKS: [char; 3] = ['(', ')', '"'];
+    let is_names = |part: &str| {
+        part.is_empty() || (part.starts_with(char::is_uppercase) && plausible::capitalised_name(part))
+    };
+    let Some((first, _)) = value.split_once(MARKS) else { return false };
+    let is_full = plausible::full_name(first.trim_end()) || (value.contains("\" ") && !first.is_empty());
+    is_full && value.split(MARKS).map(str::trim).all(|part| is_names(part) || plausible::full_name(part))
+}

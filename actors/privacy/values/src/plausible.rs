@@ -118,7 +118,9 @@ pub fn leading_name(text: &str) -> &str {
             || (word.starts_with('?') && names::has_lost_letters(word))
         {
             end = at + word.len();
-            if word.len() > 5 && word.ends_with('.') && !names::is_title(word) {
+            // After the surname it is a title too: `Palsson, Master. Gosta`.
+            let follows_surname = text[..at].ends_with(", ");
+            if word.len() > 5 && word.ends_with('.') && !names::is_title(word) && !follows_surname {
                 break;
             }
         } else if !(is_particle_in_name(word)

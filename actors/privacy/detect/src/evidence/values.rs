@@ -245,7 +245,10 @@ impl<'d> Evidence<'d> {
         {
             return;
         }
-        if settled.is_none() && rule.row.name == "PERSON" && names::is_household(leaf.text) {
+        if settled.is_none()
+            && rule.row.name == "PERSON"
+            && (names::is_household(leaf.text) || names::has_other_name(leaf.text))
+        {
             return self.doubt_whole(scope, rule, Kind::FullName, leaf);
         }
         Scan::new(self.detector, leaf.text, &mut self.scratch).value(

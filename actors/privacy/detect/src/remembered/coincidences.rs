@@ -97,10 +97,13 @@ impl Table<'_, '_> {
         self.rows[1..].iter().map(move |row| &row[column]).filter(move |cell| !is_rule(cell))
     }
 
-    /// Returns whether the first row has only words, above a column of numbers.
+    /// Returns whether the first row has only words, above a rule or a column of numbers.
     fn has_header(&self) -> bool {
-        let is_number =
-            |cell: &Range<usize>| self.text[cell.clone()].starts_with(|first: char| first.is_ascii_digit());
+        let is_number = |cell: &Range<usize>| {
+            self.text[cell.clone()]
+                .trim_start_matches(['$', '€', '£'])
+                .starts_with(|first: char| first.is_ascii_digit())
+        };
         let is_heading = |cell: &Range<usize>| {
             !is_number(cell) && self.hit_in(cell).is_none_or(|hit| is_doubtful(self.text, hit))
         };
@@ -109,7 +112,10 @@ impl Table<'_, '_> {
                 && self.column(column).next().is_some()
                 && self.column(column).all(is_number)
         };
-        self.rows[0].iter().all(is_heading) && (0..self.rows[0].len()).any(heads_numbers)
+        let is_rule =
+            |row: &Vec<Range<usize>>| row.iter().any(|cell| self.text[cell.clone()].contains("---"));
+        self.rows[0].iter().all(is_heading)
+            && (self.rows.get(1).is_some_and(is_rule) || (0..self.rows[0].len()).any(heads_numbers))
     }
 
     /// Returns where the cells begin that are headings, or whose heading says that they are nobody's.

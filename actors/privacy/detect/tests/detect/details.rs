@@ -296,6 +296,8 @@ fn abbreviated_headings_are_known() {
 #[test]
 fn a_common_name_stays_hidden_beside_another_hidden_name() {
     let later = after("first_name,last_name\nAnn,Head\nEmily,Post\n");
+    let table = "| Head | Post |\n|---|---|\n| a | b |\n";
+    assert_eq!(later(table), table);
     assert_eq!(later("Allow: GET, HEAD, POST"), "Allow: GET, HEAD, POST");
     let later = after("first_name,last_name\nPatricia,Brown\nMark,Hill\nLi,Wu\n");
     assert_eq!(
@@ -751,4 +753,14 @@ fn payment_forms_and_customer_lists_have_keys_of_their_own() {
 fn a_number_stays_hidden_without_its_country_code_and_its_zero() {
     let later = after("last_name,phone\nAngove,+34 612 345 678\nKeast,+44 7700 900123\n");
     assert_eq!(later("x 612 345 678 y 7700900123 Angove²"), "x [PHONE_NUMBER] y [PHONE_NUMBER] [PERSON]²");
+}
+
+#[test]
+fn an_authors_name_leaves_the_words_of_later_code_alone() {
+    let later = after("# Author: Skip Montanaro\n# Author: Ka-Ping Yee\nimport os\n");
+    let code = "import socket\n\n# Skip the header\ns.send(\"PING\")\n";
+    assert_eq!(later(code), code);
+    assert_eq!(later("Ask Skip Montanaro"), "Ask [PERSON]");
+    let table = "Day,Price\nMonday,$4.50\nTuesday,$5.00\n";
+    assert_eq!(after("first_name,last_name\nAnn,Day\nBo,Price\n")(table), table);
 }

@@ -84,3 +84,12 @@ fn a_constructor_on_a_line_of_its_own_is_no_row() {
         "INSERT INTO customers VALUES\n  (101,'«PERSON Tavish»','«PERSON Quennell»',PHONE_LIST_TYP\n  ('«PHONE_NUMBER +1 317 555 4104»'),'us','«EMAIL_ADDRESS Tavish.Quennell@x.org»');\n",
     ]);
 }
+
+#[test]
+fn a_maiden_name_or_a_nickname_is_a_part_of_a_name() {
+    check_texts(&[
+        "Id,Name,Sex,Age\n1,\"«PERSON Braund, Mr. Owen Harris»\",male,22\n2,\"«PERSON Cumings, Mrs. John Bradley (Florence Briggs Thayer)»\",female,38\n3,\"«PERSON Johnston, Miss. Catherine \"\"Carrie\"\"»\",female,9\n",
+        "Name,Fare\n\"«PERSON Moubarek, Master. Gerios»\",15.2\n\"«PERSON Braund, Mr. Owen Harris»\",7.25\n\"«PERSON Allen, Mr. William Henry»\",8.05\n",
+        "Id,Name,Price\n1,Oak Table (Large),22\n2,Pine Shelf (Small),38\n",
+    ]);
+}

@@ -210,3 +210,10 @@ fn a_password_is_told_from_a_placeholder_and_a_verdict() {
         "test_reset_password: FAILED\ntest_api_key: PASSED\n",
     ]);
 }
+
+#[test]
+fn a_drawn_key_with_a_space_and_braces_is_no_template() {
+    check(&[
+        "<?php\ndefine( 'AUTH_KEY', '«SECRET x|;Gq-]Z7 a+K^r<9$Lm@2#vB{t!Y1u}I3oP5aS7dF9gH~`=,.?/»' );\ndefine( 'NONCE_KEY', 'put your unique phrase here' );\n",
+    ]);
+}

@@ -17,6 +17,8 @@ const PATTERN_MARKS: [&str; 9] = ["\\d", "\\w", "\\s", "\\S", "[a-z", "[A-Z", "[
 const RANDOM_TEMPLATE: usize = 3;
 /// The same for those of a regular expression, which has many signs itself.
 const RANDOM_PATTERN: usize = 6;
+/// A sentence has its spaces closer together.
+const BYTES_PER_SPACE: usize = 16;
 
 /// What follows a literal.
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -102,7 +104,15 @@ fn has_mark(text: &str, mark: &str) -> bool {
 
 /// Counts the signs of a random word: each digit beside a letter, and each kind of sign that templates seldom have.
 fn randomness(text: &str) -> usize {
-    if text.contains([' ', '\n']) || text.contains("://") || text.contains("0-9]") {
+    let spaces = text.matches(' ').count();
+    // A long key may be drawn from all printable characters.
+    if spaces > 0
+        && BYTES_PER_SPACE * spaces <= text.len()
+        && aesp_record_model::is_generated(&text.replace(' ', ""))
+    {
+        return RANDOM_TEMPLATE;
+    }
+    if spaces > 0 || text.contains('\n') || text.contains("://") || text.contains("0-9]") {
         return 0;
     }
     if aesp_record_model::is_generated(text) {
