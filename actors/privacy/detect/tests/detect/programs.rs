@@ -217,3 +217,20 @@ fn a_drawn_key_with_a_space_and_braces_is_no_template() {
         "<?php\ndefine( 'AUTH_KEY', '«SECRET x|;Gq-]Z7 a+K^r<9$Lm@2#vB{t!Y1u}I3oP5aS7dF9gH~`=,.?/»' );\ndefine( 'NONCE_KEY', 'put your unique phrase here' );\n",
     ]);
 }
+
+#[test]
+fn code_in_a_cell_does_not_end_a_table_below_a_title() {
+    for title in [
+        "/srv/tickets.csv:\n",
+        "sep=,\n",
+        "# exported 2024\n",
+        "Support tickets,,,\n",
+        "Support tickets, January\n\n",
+    ] {
+        for cell in ["a\nimport os\ndef f():\n    return 1\nb", "see\n```\nx\n```\nok", "a\n~~~\nb"] {
+            check_texts(&[&format!(
+                "{title}first_name,last_name,dob,note\n«PERSON Ilse»,«PERSON Quarrington»,«DATE_OF_BIRTH 1970-02-03»,\"{cell}\"\n«PERSON Anouk»,«PERSON Tresize»,«DATE_OF_BIRTH 1981-02-03»,ok\n"
+            )]);
+        }
+    }
+}

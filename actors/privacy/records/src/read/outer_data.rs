@@ -7,13 +7,39 @@ use aesp_record_model::{Input, words::begins_with};
 use crate::tables;
 
 const BLOCK_INDICATORS: [&str; 5] = [" |", " |-", " |+", " >", " >-"];
+/// With blank ones.
+const MAX_TITLE_LINES: usize = 3;
+const MAX_TITLE_BYTES: usize = 256;
 
 /// Returns the end of the table, YAML or XML that a text begins with.
 pub(super) fn end(input: Input<'_, '_>) -> Option<usize> {
     if input.text[input.start..].trim_start_matches('\u{feff}').starts_with("<?xml ") {
         return Some(input.text.len());
     }
-    tables::leading_table_end(input).or_else(|| html_table_end(input)).or_else(|| yaml_end(input))
+    tables::leading_table_end(input)
+        .or_else(|| html_table_end(input))
+        .or_else(|| yaml_end(input))
+        .or_else(|| titled_table_end(input))
+}
+
+/// Returns the end of a table below a title, a path or Excel's `sep=,`, if a quoted cell in it has several lines.
+fn titled_table_end(input: Input<'_, '_>) -> Option<usize> {
+    let text = input.text;
+    let may_be_title = |line: &&str| {
+        line.len() <= MAX_TITLE_BYTES
+            && !line.contains(['`', '"', '\'', '(', '{'])
+            && !line.starts_with(['~', '@', '+', '-'])
+    };
+    let has_open_cell = |line: &str| line.matches('"').count() % 2 == 1;
+    let mut start = input.start;
+    text[start..].split_inclusive('\n').take(MAX_TITLE_LINES).take_while(may_be_title).find_map(|title| {
+        start += title.len();
+        let header = text[start..].lines().next()?;
+        let end = header
+            .contains([',', ';', '\t'])
+            .then(|| tables::leading_table_end(Input { start, ..input }))??;
+        text[start..end].lines().any(has_open_cell).then_some(end)
+    })
 }
 
 /// `sqlite3` writes the rows without their table.
