@@ -185,9 +185,10 @@ impl Remembered {
         ];
         let parts = parts::of(finding).filter(|part| parts::is_sought_alone(finding, part));
         let values = Vec::from_iter(values.into_iter().flatten().chain(parts));
-        let is_words = matches!(finding.data_type.name.as_str(), PERSON | "LOCATION");
-        let respelled = values.iter().filter(|_| is_words).filter_map(|value| names::with_digraphs(value));
-        let respelled = Vec::from_iter(respelled);
+        let mut respelled = Vec::new();
+        if matches!(finding.data_type.name.as_str(), PERSON | "LOCATION") {
+            respelled.extend(values.iter().filter_map(|value| names::with_digraphs(value)));
+        }
         let spellings = values.into_iter().chain(respelled.iter().map(String::as_str));
         spellings.filter_map(|value| self.fingerprint(value)).collect()
     }

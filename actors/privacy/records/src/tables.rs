@@ -36,6 +36,7 @@ mod wrapped;
 
 use std::ops::Range;
 
+pub(crate) use self::headless::has_odd_quotes;
 pub use self::{
     headless::{HeadlessTable, table_around},
     row_shape::RowShape,

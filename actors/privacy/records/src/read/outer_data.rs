@@ -30,7 +30,6 @@ fn titled_table_end(input: Input<'_, '_>) -> Option<usize> {
             && !line.contains(['`', '"', '\'', '(', '{'])
             && !line.starts_with(['~', '@', '+', '-'])
     };
-    let has_open_cell = |line: &str| line.matches('"').count() % 2 == 1;
     let mut start = input.start;
     text[start..].split_inclusive('\n').take(MAX_TITLE_LINES).take_while(may_be_title).find_map(|title| {
         start += title.len();
@@ -38,7 +37,7 @@ fn titled_table_end(input: Input<'_, '_>) -> Option<usize> {
         let end = header
             .contains([',', ';', '\t'])
             .then(|| tables::leading_table_end(Input { start, ..input }))??;
-        text[start..end].lines().any(has_open_cell).then_some(end)
+        text[start..end].lines().any(tables::has_odd_quotes).then_some(end)
     })
 }
 

@@ -95,7 +95,7 @@ fn line_start(text: &str, floor: usize, end: usize) -> usize {
     text[floor..end].rfind(['\r', '\n']).map_or(floor, |at| floor + at + 1)
 }
 
-fn has_odd_quotes(line: &str) -> bool {
+pub(crate) fn has_odd_quotes(line: &str) -> bool {
     memchr::memchr_iter(b'"', line.as_bytes()).count() % 2 == 1
 }
 
