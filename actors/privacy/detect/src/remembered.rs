@@ -25,6 +25,7 @@ use std::{
 use aesp_decode::words::stands_apart;
 use aesp_fingerprint::{HashKey, next_part, plain_part, whole_number};
 use aesp_values::{
+    dates::Date,
     everyday::is_distinctive,
     file_names::{folders, is_in_file_name, stems},
     names, phones, postal,
@@ -43,6 +44,7 @@ const ANY_CASE_LETTERS: usize = 7;
 /// How far from a name the other word of that name ends at most.
 const NEIGHBOUR_BYTES: usize = 48;
 const PERSON: &str = "PERSON";
+const DATE_OF_BIRTH: &str = "DATE_OF_BIRTH";
 
 /// The fingerprints of one session's hidden values. Values may be added while scans run.
 pub struct Remembered {
@@ -134,7 +136,7 @@ impl Remembered {
                 continue;
             }
             let is_name = data_type.name == PERSON;
-            let respelled = if is_name { names::with_digraphs(value) } else { None };
+            let respelled = if is_name { names::with_digraphs(value) } else { padded_date(data_type, value) };
             for spelling in std::iter::once(value).chain(&respelled) {
                 let Some(fingerprint) = key.fingerprint(spelling) else { continue };
                 index.insert(&fingerprint, &data_type.name);
@@ -159,7 +161,7 @@ impl Remembered {
 
     /// Returns the fingerprints of a finding's value, of that as a file in Windows-1252 has it when it is read as UTF-8, of a name
     /// without its title, suffix or remark, of an address on one line, of a phone number without its country code and with `00` before it,
-    /// of a postcode without its space, of the distinctive parts of a name or an address, and of those with `ue` for `ü`.
+    /// of a postcode without its space, of a date in eight digits, of the distinctive parts of a name or an address, and of those with `ue` for `ü`.
     #[must_use]
     pub fn fingerprints(&self, finding: &Finding) -> Vec<Fingerprint> {
         let bare = if finding.data_type.name == PERSON { names::bare(&finding.value) } else { None };
@@ -173,6 +175,7 @@ impl Remembered {
         let significant = national.as_ref().and_then(|_| phones::significant(&finding.value));
         let postcode = postal::is_distinct_postcode(&finding.value).then(|| finding.value.replace(' ', ""));
         let dialled = national.is_some().then(|| finding.value.replacen('+', "00", 1));
+        let padded = padded_date(&finding.data_type, &finding.value);
         let values = [
             Some(finding.value.as_str()),
             bare,
@@ -182,6 +185,7 @@ impl Remembered {
             significant.as_deref(),
             dialled.as_deref(),
             postcode.as_deref(),
+            padded.as_deref(),
         ];
         let parts = parts::of(finding).filter(|part| parts::is_sought_alone(finding, part));
         let values = Vec::from_iter(values.into_iter().flatten().chain(parts));
@@ -207,6 +211,7 @@ impl Remembered {
         }
         let number = fingerprint.digits.and_then(|digits| index.numbers.get(&digits.hash).copied());
         number
+            .or_else(|| self.birth_date(&index, &Date::of(text)?))
             .or_else(|| People { key: self.key, index: &index }.original(text).and_then(original))
             .or(Some(own))
     }
@@ -355,6 +360,10 @@ impl Remembered {
         let mut hashes = previous.into_iter().chain(next).map(plain_hash);
         hashes.any(|hash| hash != own && index.is_person(hash))
     }
+}
+
+fn padded_date(data_type: &DataType, value: &str) -> Option<String> {
+    if data_type.name == DATE_OF_BIRTH { Date::of(value)?.padded(value) } else { None }
 }
 
 fn on_one_line(address: &str) -> String {

@@ -2,7 +2,7 @@
 //!
 //! | values | modules |
 //! |---|---|
-//! | identifiers | [`checksums`], [`phones`], [`versions`], and [`plausible`] for all that has no check digit |
+//! | identifiers | [`checksums`], [`dates`], [`phones`], [`versions`], and [`plausible`] for all that has no check digit |
 //! | names | [`names`], [`couples`], [`given_names`], [`mailbox`], [`named_lines`], [`nearby_names`], [`speakers`]; [`places`], [`things`] and [`everyday`] for those of no person |
 //! | layouts | [`margins`], [`lists`], [`file_names`] |
 //! | keys | [`key_words`], [`key_nouns`], [`languages`] |
@@ -14,6 +14,7 @@ pub mod captions;
 pub mod checksums;
 pub mod couples;
 pub mod credentials;
+pub mod dates;
 pub mod defaults;
 pub mod diffs;
 pub mod everyday;

@@ -9,7 +9,7 @@ use aesp_records::{is_program, table_around};
 use aesp_values::{everyday::is_everyday, key_words::words, plausible};
 use ahash::AHashSet;
 
-use super::PERSON;
+use super::{DATE_OF_BIRTH, PERSON};
 use crate::hit::{Basis, Hit};
 
 /// Headings that say what a column has, and that no query gives to a column of people.
@@ -56,7 +56,7 @@ fn is_doubtful(text: &str, hit: &Hit<'_>) -> bool {
         && if hit.data_type.name == PERSON || hit.is_location() {
             is_everyday(value)
         } else {
-            hit.data_type.name == "DATE_OF_BIRTH"
+            hit.data_type.name == DATE_OF_BIRTH
         }
 }
 

@@ -4,14 +4,16 @@ use std::ops::Range;
 
 use aesp_decode::words::{begins_word, run_end};
 use aesp_fingerprint::Groups;
+use aesp_values::dates::Date;
 
-use super::{LOCKED_BYTES, Remembered};
+use super::{DATE_OF_BIRTH, Index, LOCKED_BYTES, Remembered};
 
 impl Remembered {
     /// Reports the longest number at each group of digits, with the name of its type.
     pub(super) fn find_numbers(&self, text: &str, mut found: impl FnMut(Range<usize>, &str)) {
         let bytes = text.as_bytes();
         let mut index = self.read();
+        let has_births = index.type_names.iter().any(|name| name == DATE_OF_BIRTH);
         let mut locked_at = 0;
         let mut at = 0;
         while let Some(skipped) = bytes[at..].iter().position(u8::is_ascii_digit) {
@@ -34,7 +36,19 @@ impl Remembered {
             }
             if let Some((range, value)) = longest {
                 found(range, &index.type_names[value.data_type]);
+            } else if has_births
+                && let Some(date) = Date::around(text, start..at)
+                && self.birth_date(&index, &date).is_some()
+            {
+                found(date.span, DATE_OF_BIRTH);
             }
         }
+    }
+
+    /// Returns the hash of the date of birth that is the same day, in any order.
+    pub(super) fn birth_date(&self, index: &Index, date: &Date) -> Option<u64> {
+        let known = |digits: [u8; 8]| index.numbers.get(&self.key.step(0, str::from_utf8(&digits).ok()?));
+        let is_birth = |loose: &&u64| index.type_names[index.values[*loose].data_type] == DATE_OF_BIRTH;
+        date.orders().filter_map(known).find(is_birth).copied()
     }
 }

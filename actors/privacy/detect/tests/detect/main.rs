@@ -14,6 +14,7 @@ mod columns;
 mod contacts;
 mod covered;
 mod cuts;
+mod dates;
 mod decorated;
 mod details;
 mod dumps;

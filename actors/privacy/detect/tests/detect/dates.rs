@@ -1,0 +1,43 @@
+//! A hidden date of birth in other orders and in words.
+
+use crate::{details::after, marked::check_texts};
+
+#[test]
+fn a_hidden_date_of_birth_is_found_in_any_usual_spelling() {
+    #[rustfmt::skip]
+    let spellings = [
+        "1980-03-25", "1980/3/25", "25.03.1980", "25.3.1980", "25. 3. 1980", "3/25/1980", "03/25/1980", "25th of March 1980", "Mar. 25, 1980",
+        "25-MAR-1980", "25. März 1980",
+    ];
+    for first in spellings {
+        let later = after(&format!("dob;plan\n{first};gold\n"));
+        for second in spellings {
+            assert_eq!(
+                later(&format!("It was “{second}”.")),
+                "It was “[DATE_OF_BIRTH]”.",
+                "{first}, {second}"
+            );
+        }
+    }
+}
+
+#[test]
+fn other_days_and_numbers_pass() {
+    let later = after("dob,plan\n1980-04-03,gold\n");
+    for text in [
+        "1980-03-04",
+        "13 April 1980",
+        "3 May 1980",
+        "3 April 1981",
+        "3 April 19801",
+        "v1.3.4.1980",
+        "3 4 1980",
+    ] {
+        assert_eq!(later(text), text);
+    }
+}
+
+#[test]
+fn a_date_of_birth_is_found_in_words_in_its_own_document() {
+    check_texts(&["dob: «DATE_OF_BIRTH 1980-04-03»\n\nThe letter says «DATE_OF_BIRTH 3 April 1980».\n"]);
+}

@@ -1,0 +1,134 @@
+//! Reads a date in its usual spellings: `1981-01-02`, `2.1.1981`, `1/2/1981`, `2nd Jan 1981`, `January 2, 1981`.
+
+use std::ops::Range;
+
+use aesp_decode::words::{begins_word, is_letter_at, run_end, run_start, stands_apart};
+
+/// English, then German where that differs.
+#[rustfmt::skip]
+const MONTHS: [&[&str]; 12] = [
+    &["january", "jan", "januar"], &["february", "feb", "februar"], &["march", "mar", "märz"], &["april", "apr"], &["may", "mai"],
+    &["june", "jun", "juni"], &["july", "jul", "juli"], &["august", "aug"], &["september", "sep", "sept"], &["october", "oct", "oktober"],
+    &["november", "nov"], &["december", "dec", "dezember"],
+];
+/// More than any day or month has.
+const MAX_WORD_BYTES: usize = 10;
+/// As in `, `.
+const MAX_GAP_BYTES: usize = 2;
+
+/// A date in a text.
+pub struct Date {
+    /// Its bytes.
+    pub span: Range<usize>,
+    year: u16,
+    month: u8,
+    day: u8,
+    /// Whether the day and the month may be the other way round.
+    is_ambiguous: bool,
+}
+
+impl Date {
+    /// Returns the date whose year is a run of digits.
+    pub fn around(text: &str, digits: Range<usize>) -> Option<Self> {
+        if !matches!(text.as_bytes()[digits.clone()], [b'1', b'9', _, _] | [b'2', b'0', _, _]) {
+            return None;
+        }
+        let year = text[digits.clone()].parse().ok()?;
+        let date =
+            Self::after_year(text, year, &digits).or_else(|| Self::before_year(text, year, &digits))?;
+        let is_day = (1..=31).contains(&date.day);
+        let is_month = (1..=12).contains(&date.month) || (date.is_ambiguous && date.day <= 12);
+        (is_day && is_month && begins_word(text.as_bytes(), date.span.start)).then_some(date)
+    }
+
+    /// Returns the date that is all of a value, but for a time.
+    pub fn of(value: &str) -> Option<Self> {
+        let starts = value.match_indices(['1', '2']).map(|(at, _)| at);
+        let mut dates = starts.filter_map(|at| {
+            Self::around(value, at..run_end(value.as_bytes(), at, |byte| byte.is_ascii_digit()))
+        });
+        dates.next().filter(|date| date.span.start == 0)
+    }
+
+    fn after_year(text: &str, year: u16, digits: &Range<usize>) -> Option<Self> {
+        let bytes = text.as_bytes();
+        let sign = bytes.get(digits.end).filter(|sign| b"-./".contains(sign))?;
+        let month_end = run_end(bytes, digits.end + 1, |byte| byte.is_ascii_digit());
+        if bytes.get(month_end) != Some(sign) {
+            return None;
+        }
+        let end = run_end(bytes, month_end + 1, |byte| byte.is_ascii_digit());
+        let month = number(&text[digits.end + 1..month_end])?;
+        let day = number(&text[month_end + 1..end])?;
+        let is_whole = bytes.get(end) == Some(&b'T') || stands_apart(bytes, digits.start, end);
+        is_whole.then_some(Self { span: digits.start..end, year, month, day, is_ambiguous: false })
+    }
+
+    fn before_year(text: &str, year: u16, digits: &Range<usize>) -> Option<Self> {
+        let second = word_before(text, digits.start)?;
+        let mut first = word_before(text, second.start)?;
+        if &text[first.clone()] == "of" {
+            first = word_before(text, first.start)?;
+        }
+        let span = first.start..digits.end;
+        let has_signs = text[first.end..second.start] == text[second.end..digits.start]
+            && matches!(&text[first.end..second.start], "." | ". " | "/" | "-");
+        let first = &text[first];
+        let second = &text[second];
+        let (day, month, is_ambiguous) = match (month_named(first), month_named(second)) {
+            _ if is_letter_at(text.as_bytes(), digits.end) => return None,
+            (Some(month), None) => (ordinal(second)?, month, false),
+            (None, Some(month)) => (ordinal(first)?, month, false),
+            _ if has_signs && stands_apart(text.as_bytes(), span.start, span.end) => {
+                (number(first)?, number(second)?, true)
+            }
+            _ => return None,
+        };
+        Some(Self { span, year, month, day, is_ambiguous })
+    }
+
+    /// Returns the eight digits of each order in which it may have been written.
+    pub fn orders(&self) -> impl Iterator<Item = [u8; 8]> {
+        let pair = |number: u8| [b'0' + number / 10, b'0' + number % 10];
+        let century = pair((self.year / 100) as u8);
+        let year = pair((self.year % 100) as u8);
+        let month = pair(self.month);
+        let day = pair(self.day);
+        let usual = [[century, year, month, day], [day, month, century, year], [month, day, century, year]];
+        let swapped = self.is_ambiguous.then_some([century, year, day, month]);
+        usual.into_iter().chain(swapped).map(|pairs| std::array::from_fn(|at| pairs[at / 2][at % 2]))
+    }
+
+    /// Returns it with eight digits, if it is written with fewer or with a month's name.
+    pub fn padded(&self, text: &str) -> Option<String> {
+        let Self { year, month, day, .. } = self;
+        match text[self.span.clone()].bytes().filter(u8::is_ascii_digit).count() {
+            8 => None,
+            _ if self.is_ambiguous => Some(format!("{day:02}.{month:02}.{year}")),
+            _ => Some(format!("{year}-{month:02}-{day:02}")),
+        }
+    }
+}
+
+/// Returns the word or number before the signs that end at an offset.
+fn word_before(text: &str, at: usize) -> Option<Range<usize>> {
+    let bytes = text.as_bytes();
+    let end = run_start(bytes, at, MAX_GAP_BYTES, |byte| b" .,/-".contains(&byte));
+    let start = run_start(bytes, end, MAX_WORD_BYTES, |byte| {
+        byte.is_ascii_alphanumeric() || "ä".as_bytes().contains(&byte)
+    });
+    (end < at && start < end && text.is_char_boundary(start)).then_some(start..end)
+}
+
+fn number(digits: &str) -> Option<u8> {
+    if digits.len() <= 2 { digits.parse().ok() } else { None }
+}
+
+fn ordinal(word: &str) -> Option<u8> {
+    number(["st", "nd", "rd", "th"].iter().find_map(|ending| word.strip_suffix(ending)).unwrap_or(word))
+}
+
+fn month_named(word: &str) -> Option<u8> {
+    let is_named = |names: &[&str]| names.iter().any(|name| name.eq_ignore_ascii_case(word));
+    (1..).zip(MONTHS).find_map(|(number, names)| is_named(names).then_some(number))
+}
