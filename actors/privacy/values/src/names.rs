@@ -278,9 +278,18 @@ pub fn with_digraphs(name: &str) -> Option<String> {
 pub fn has_other_name(value: &str) -> bool {
     const MARKS: [char; 3] = ['(', ')', '"'];
     let is_names = |part: &str| {
-        part.is_empty() || (part.starts_with(char::is_uppercase) && plausible::capitalised_name(part))
+        part.is_empty()
+            || gives_former_name(part)
+            || (part.starts_with(char::is_uppercase) && plausible::capitalised_name(part))
     };
     let Some((first, _)) = value.split_once(MARKS) else { return false };
     let is_full = plausible::full_name(first.trim_end()) || (value.contains("\" ") && !first.is_empty());
     is_full && value.split(MARKS).map(str::trim).all(|part| is_names(part) || plausible::full_name(part))
+}
+
+/// Returns whether a remark is like `(née Kovacs)`.
+pub fn gives_former_name(remark: &str) -> bool {
+    const WORDS: [&str; 7] = ["née", "nee", "né", "geb.", "geborene", "formerly", "aka"];
+    let words = remark.trim_start_matches(['(', '[']).split_once(' ');
+    words.is_some_and(|(word, name)| is_among(&WORDS, word) && name.starts_with(char::is_uppercase))
 }

@@ -12,7 +12,7 @@ use aesp_decode::{
 use crate::{defaults, plausible};
 
 /// Parts of the programs' names, and of the options that make a program read a password.
-pub const SIGNS: [&str; 13] = [
+pub const SIGNS: [&str; 14] = [
     "passwd",
     "newusers",
     "kinit",
@@ -22,6 +22,7 @@ pub const SIGNS: [&str; 13] = [
     "passphrase-fd",
     "--with-token",
     "net user ",
+    "net use ",
     "identified with ",
     "set password for ",
     "convertto-securestring ",
@@ -322,7 +323,7 @@ fn sources<'t>(text: &'t str, before: Word<'t>, name: &str) -> Vec<Command<'t>> 
     sources
 }
 
-/// Returns the operand that is a password: `htpasswd -b FILE USER …`, `openssl passwd -6 …`, `net user NAME …`.
+/// Returns the operand that is a password: `htpasswd -b FILE USER …`, `openssl passwd -6 …`, `net user NAME …`, `net use SHARE …`.
 fn operand<'t>(before: &str, name: &str, arguments: &[Word<'t>]) -> Option<Word<'t>> {
     let arguments = &arguments[..arguments.iter().take_while(|word| !word.text.contains('>')).count()];
     let has_option = |letter: char| arguments.iter().any(|word| has_letter(word.text, letter));
@@ -342,6 +343,11 @@ fn operand<'t>(before: &str, name: &str, arguments: &[Word<'t>]) -> Option<Word<
         ("htpasswd" | "mosquitto_passwd", [_, _, password]) if has_option('b') => Some(*password),
         ("passwd", [password]) if before.ends_with("openssl ") && arguments.len() > 1 => Some(*password),
         ("mkpasswd", [password]) if arguments.len() > 1 && !has_option('l') => Some(*password),
+        ("net", [verb, others @ ..]) if verb.text == "use" => {
+            let after_share = others.iter().skip_while(|word| !word.text.contains("\\\\")).skip(1);
+            let mut words = after_share.filter(|word| !word.text.starts_with('/'));
+            words.next().filter(|word| plausible::password_not_word(word.text)).copied()
+        }
         ("net", [_, _, password, ..]) if !password.text.starts_with('/') => {
             plausible::password_not_word(password.text).then_some(*password)
         }

@@ -86,3 +86,8 @@ pub(crate) fn asks_for_value(text: &str, lower: &str) -> bool {
         || ["_here", "-here", " here"].iter().any(|ending| lower.ends_with(ending));
     asks && !text.split(['_', '-', ' ']).any(is_made_up)
 }
+
+/// Returns whether a value begins with `$` for an `S`, and so is no variable: `$ecretPass`.
+pub(crate) fn is_respelled(value: &str) -> bool {
+    ["$ecret", "$ecure", "$uper", "$trong"].iter().any(|start| value.starts_with(start))
+}

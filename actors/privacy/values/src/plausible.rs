@@ -289,10 +289,8 @@ pub fn password(value: &str) -> bool {
     let is_variable = |name: &str| {
         let is_constant = name.contains('_') || !has_digit(name);
         let is_in_name = |byte: u8| byte.is_ascii_uppercase() || byte.is_ascii_digit() || byte == b'_';
-        // People write the sign for an `S`.
-        let is_respelled = ["ecret", "ecure", "uper", "trong"].iter().any(|rest| name.starts_with(rest));
         (is_constant && name.bytes().all(is_in_name))
-            || (is_secret_name(&name.to_ascii_lowercase()) && !is_respelled)
+            || (is_secret_name(&name.to_ascii_lowercase()) && !passwords::is_respelled(value))
     };
     let is_reference = matches!(
         value.as_bytes(),

@@ -61,6 +61,7 @@ pub(super) fn is_caption(keys: &Keys, key: Key<'_>, name: &str, value: &str, for
         let has_note = || value.contains([',', '(']) || has_remark(keys, rule, value);
         return is_among(&TOTALS, label)
             || (form == Form::Literal && words(name).any(|word| word.eq_ignore_ascii_case(label)))
+            || (form == Form::Literal && is_among(&["given", "family"], label))
             || is_label(keys, rule, label)
             || (is_message() && !has_note())
             || (rule.row.name == "PERSON" && is_group(label))

@@ -16,7 +16,7 @@ use super::{
     Evidence,
     aliases::Aliased,
     attributes, below_things, certainty, document_numbers,
-    goods::Orders,
+    goods::{self, Orders},
     scope::{
         ADDRESS, HOLDS_NAMES, NAMED, OF_OBJECT, OF_PLACE, PAIR, PERSONAL, PERSONAL_KEY, PERSONAL_NULL,
         SUPPLIED, Scope, THING,
@@ -352,6 +352,13 @@ impl<'d> Evidence<'d> {
                 continue;
             }
             doubt.shows = if is_hidden_row && doubt.kind.is_remembered() { shows | PERSONAL } else { shows };
+            if doubt.kind == Kind::FullName
+                && goods::is_nobody(&self.doubts.values[doubt.value.clone()], shows, &self.doubts.address)
+            {
+                self.doubts.count(&doubt, false);
+                self.doubts.unsettled.push(doubt);
+                continue;
+            }
             let counts = doubt.kind.counts_in(shows) || self.doubts.counts_beside_null(&doubt, record);
             if let Kind::Binary(_) = doubt.kind {
                 self.hits.extend(counts.then_some((doubt.leaf, doubt.hit)));

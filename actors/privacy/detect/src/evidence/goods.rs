@@ -1,9 +1,13 @@
-//! Tells the products in a list of orders from its buyers, where the column is only called `name`.
+//! Tells the products in a list of orders from its buyers, and firms from people, where the column is only called `name`.
 
-use aesp_values::given_names;
+use aesp_values::{given_names, places};
 use ahash::AHashMap;
 
-use super::{names::HASHER, unlisted::has_word};
+use super::{
+    names::HASHER,
+    scope::{BORN, NAMES_PERSON, PERSONAL, THING},
+    unlisted::has_word,
+};
 
 /// The names of one column that stand beside an e-mail address and a member such as `price`.
 #[derive(Default)]
@@ -21,6 +25,22 @@ pub(super) struct Orders {
 
 pub(super) fn names_supplier(key: &str) -> bool {
     ["supplier", "vendor", "manufacturer"].iter().any(|word| has_word(key, word))
+}
+
+/// Returns whether a record's `name` is a thing's beside its author, or a firm's beside an address at its own domain.
+pub(super) fn is_nobody(name: &str, shows: u32, address: &str) -> bool {
+    let is_thing = shows & (THING | NAMES_PERSON | PERSONAL) == THING | NAMES_PERSON;
+    let is_firm =
+        || shows & (PERSONAL | BORN) == PERSONAL && owns_domain(name, address) && places::names_place(name);
+    (is_thing || is_firm()) && !given_names::has_given_name(name)
+}
+
+/// Returns whether a name's first word begins an address's domain, and isn't in its local part.
+fn owns_domain(name: &str, address: &str) -> bool {
+    let Some((local, domain)) = address.split_once('@') else { return false };
+    let word = name.split(' ').next().unwrap_or_default();
+    let begins = |text: &str| text.get(..word.len()).is_some_and(|start| start.eq_ignore_ascii_case(word));
+    word.len() > 3 && begins(domain) && !begins(local)
 }
 
 impl Orders {

@@ -59,12 +59,22 @@ pub(super) fn personal_cells<'d>(text: &str, events: &[Event<'_>], identifiers: 
             && let Some(found) = table_around(text, anchor, floor)
         {
             floor = found.end;
+            if is_hl7_segment(text, &found) {
+                continue;
+            }
             let table = Table::new(text, found, identifiers, &keyed_ends);
             cells.extend(table.personal_cells());
             cells.extend(table.odd_numbers(identifiers));
         }
     }
     cells
+}
+
+/// The standard gives the keys of a segment's fields, unless its name begins with `Z`.
+fn is_hl7_segment(text: &str, table: &HeadlessTable) -> bool {
+    let name = table.rows.first().and_then(|cells| cells.first());
+    text.starts_with("MSH|")
+        && name.is_some_and(|name| name.len() == 3 && !text[name.clone()].starts_with('Z'))
 }
 
 /// Returns the cells that may be a name and end at a delimiter, and those that may be a password and end their line.

@@ -8,7 +8,7 @@ use aesp_data_types::{
 };
 use aesp_decode::{json::Leaf, words::without_zero_fraction};
 use aesp_records::Form;
-use aesp_values::{masks::is_masked, plausible};
+use aesp_values::{masks::is_masked, names, plausible};
 
 use super::{Evidence, contacts, doubts::Kind, scope::Scope, unlisted, unusual, values::ODD};
 use crate::{
@@ -102,8 +102,8 @@ impl<'d> Evidence<'d> {
         }
         if hits.iter().all(is_own) {
             if is_person
-                && key.is_certain
                 && let Some(remark) = hits.last().and_then(|name| remark(leaf, name.end))
+                && (key.is_certain || names::gives_former_name(&text[remark.clone()]))
             {
                 let hit = Hit::new(remark.start, remark.end, &rule.data_type, ODD, Basis::Surroundings);
                 self.doubt(scope, hit, Kind::Unusual, leaf);

@@ -93,3 +93,24 @@ fn a_maiden_name_or_a_nickname_is_a_part_of_a_name() {
         "Id,Name,Price\n1,Oak Table (Large),22\n2,Pine Shelf (Small),38\n",
     ]);
 }
+
+#[test]
+fn a_package_and_a_firm_are_nobody() {
+    check_texts(&[
+        "name: Weather Widget\nversion: 1.2.0\nauthor: «PERSON Ann Trew»\n",
+        "name,email\nNorthwind Traders,«EMAIL_ADDRESS orders@northwind.example»\nTailspin Toys,«EMAIL_ADDRESS info@tailspin.example»\n",
+        "name,email\n«PERSON Zelmira Bank»,«EMAIL_ADDRESS zb@bank.example»\n",
+    ]);
+}
+
+#[test]
+fn a_former_name_is_masked_under_a_role() {
+    check_texts(&["id,customer\n7,«PERSON Ines Varga» «PERSON (née Kovacs)»\n"]);
+}
+
+#[test]
+fn a_segment_of_hl7_is_no_row_without_a_header() {
+    check_texts(&[
+        "MSH|^~\\&|A|B\nIN1|1|A|B|Acme Ins||||G123||||||||«PERSON Trew»^«PERSON Ann»|SEL|«DATE_OF_BIRTH 19700101»|«LOCATION 1 Elm St»\n",
+    ]);
+}

@@ -234,3 +234,52 @@ fn code_in_a_cell_does_not_end_a_table_below_a_title() {
         }
     }
 }
+
+#[test]
+fn a_code_fence_does_not_end_a_pages_table_or_a_file_of_toml() {
+    check_texts(&[
+        "<h1>Tickets</h1>\n<table><tr><th>note</th><th>last_name</th></tr>\n<tr><td>try\n```\nx = 1\n```\n</td><td>«PERSON Trew»</td></tr>\n\
+         <tr><td>ok</td><td>«PERSON Oldenkamp»</td></tr></table>\n",
+        "[[users]]\nnotes = \"\"\"\n```sh\nmake\n```\n\"\"\"\npassword = \"«PASSWORD sunshine»\"\n\n[[users]]\nnotes = \"\"\"\nHi\n\"\"\"\n",
+        "db = { user = \"a\", password = \"\"\"«PASSWORD hunter22»\"\"\" }\n",
+    ]);
+}
+
+#[test]
+fn dotted_words_are_a_password_in_settings_and_a_path_in_code() {
+    check_texts(&[
+        "db:\n  password: «PASSWORD blue.falcon»\n",
+        "db:\n  password: «PASSWORD $ecretPass»\n",
+        "Server=db;Password=«PASSWORD blue.falcon»;",
+        "host=db password=«PASSWORD blue.falcon» dbname=shop",
+        "db:\n  password: vault.db\n",
+        "db:\n  password: app.password\n",
+        "connect(password=account.phrase)",
+    ]);
+}
+
+#[test]
+fn a_program_that_seeds_a_database_has_its_people_and_passwords_masked() {
+    check_texts(&[
+        "import os\nuser.password = make_password(\"«PASSWORD hunter22»\")\n",
+        "import os\ndigest = bcrypt.hashpw(b\"«PASSWORD hunter22»\", bcrypt.gensalt())\n",
+        "import os\npassword = hash_password(entered, \"sha256\")\n",
+        "const hash = await bcrypt.hash('«PASSWORD hunter22»', 10);\n",
+        "const digest = crypto.hash('blake2b', data);\n",
+        "<?php\n$user = ['password' => Hash::make('«PASSWORD hunter22»'), 'dob' => Carbon::parse('«DATE_OF_BIRTH 1980-04-03»')];\n",
+        "db.users.insertOne({ dob: ISODate(\"«DATE_OF_BIRTH 1980-04-03»\") })\n",
+        "import os\nUSERS = [\n    (\"«PERSON Marit Quist»\", \"«EMAIL_ADDRESS mquist@x.example»\"),\n]\n",
+        "import os\nLABELS = {'first_name': 'Given', 'last_name': 'Family'}\n",
+    ]);
+}
+
+#[test]
+fn commands_for_shares_accounts_and_routers_are_read() {
+    check_texts(&[
+        r"net use Z: \\files\home «PASSWORD Wint3r!x» /user:CORP\ann",
+        r"net use \\files\home /user:CORP\ann «PASSWORD Wint3r!x» /persistent:yes",
+        r"net use Z: \\files\home2 /delete",
+        "snmp-server community «PASSWORD Xk29aPq» RO\n",
+        "useradd -m -c \"«PERSON Marit Oldenkamp»\" mo\n",
+    ]);
+}

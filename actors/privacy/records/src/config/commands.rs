@@ -86,6 +86,9 @@ pub(super) fn option<'t>(input: Input<'t, '_>, hyphen: usize) -> Option<Head<'t>
                 first_word(&rest[2..]).split_once(':').is_some_and(|(port, _)| port.parse::<u16>().is_ok());
             (!is_port).then(|| password(hyphen, hyphen + 2))
         }
+        [_, b'c', b' ', b'"' | b'\'', ..] if runs(text, hyphen, &["useradd", "usermod"]) => {
+            Some(Head { key: "employee", start: hyphen, sign: Sign::Space, value: hyphen + 3 })
+        }
         [_, letter, b' ', ..] => {
             let programs = programs(*letter);
             let is_port = first_word(&rest[3..]).parse::<u16>().is_ok();
@@ -201,6 +204,15 @@ fn last_password(line: &str) -> Option<usize> {
         .then_some(before.len() + 1)
 }
 
+/// Returns the rest of a line from an SNMP community on, which is a password.
+fn snmp_community<'t>(directive: &str, rest: &'t str) -> Option<&'t str> {
+    match directive {
+        "snmp-server" => rest.strip_prefix("community "),
+        "rocommunity" | "rwcommunity" => Some(rest),
+        _ => None,
+    }
+}
+
 /// Reads the line at the input's start, if a space joins its key and value: `.netrc`, `requirepass x`, Docker's `ENV KEY x`.
 pub(super) fn directive<'t>(input: Input<'t, '_>) -> Option<Head<'t>> {
     let window = markup::after(input.text, input.start, COMMAND_BYTES);
@@ -241,6 +253,9 @@ pub(super) fn directive<'t>(input: Input<'t, '_>) -> Option<Head<'t>> {
         let value = rest[key.len()..].strip_prefix(' ')?.trim_start_matches(' ');
         let head = Head { key, start: offset(rest), sign: Sign::TightEquals, value: offset(value) };
         return (!key.contains('=')).then_some(head);
+    }
+    if let Some(community) = snmp_community(word, rest) {
+        return is_argument(community).then(|| password(offset(line), offset(community)));
     }
     if matches!(word, "user" | "username" | "enable") {
         return last_password(rest.lines().next()?)

@@ -23,6 +23,11 @@ const KEYWORDS: [&str; 31] = [
 const VARIABLE_ENDINGS: [&str; 11] =
     ["password", "passwd", "passphrase", "pwd", "pw", "token", "key", "name", "filename", "address", "addr"];
 const RECEIVERS: [&str; 5] = ["self.", "this.", "$this->", "args.", "cls."];
+#[rustfmt::skip]
+const PATH_WORDS: [&str; 30] = [
+    "config", "conf", "cfg", "settings", "options", "opts", "params", "env", "var", "vars", "local", "data", "module", "each", "item", "input",
+    "inputs", "outputs", "secret", "secrets", "vault", "credentials", "creds", "auth", "pass", "value", "values", "text", "result", "typing",
+];
 const OPERATORS: [&str; 9] = [" + ", " || ", " && ", " ?? ", " ? ", " = ", " == ", " => ", " % "];
 /// How much of an expression is looked at.
 const EXPRESSION_BYTES: usize = 160;
@@ -106,6 +111,10 @@ pub(super) fn is_code(input: Input<'_, '_>, head: &Head<'_>, span: Range<usize>,
     let is_declared =
         before.ends_with('$') || ["let ", "const ", "var "].iter().any(|word| head.key.starts_with(word));
     let is_named = name.eq_ignore_ascii_case(head.key) || is_variable(name);
+    let is_in_settings = matches!(head.sign, Sign::Colon | Sign::TightEquals);
+    if is_in_settings && !is_argument && is_dotted_words(name) && input.vocabulary.is_secret(head.key) {
+        return false;
+    }
     is_path(name)
         || (is_assignment && (is_member(head.key) || is_declared))
         || (is_named && (is_assignment || is_argument))
@@ -217,6 +226,14 @@ fn is_path(name: &str) -> bool {
     let Some((_, last)) = name.rsplit_once('.') else { return false };
     let is_lower_case = name.starts_with(|first: char| first.is_ascii_lowercase() || first == '$');
     (is_lower_case && !has_digit(name)) || is_variable(last) || (last.len() > 2 && is_constant(last))
+}
+
+/// Returns whether a name is like `blue.falcon`, and has no word of the paths by which programs get secrets.
+fn is_dotted_words(name: &str) -> bool {
+    let is_own_word = |word: &str| is_words(word) && !word.contains('_') && !is_among(&PATH_WORDS, word);
+    name.contains('.')
+        && name.split('.').all(|word| is_own_word(word) && !is_compound(word))
+        && !is_variable(name)
 }
 
 /// Returns whether a name is like `pw`, `DB_PASSWORD`, `$newPassword` or `oauth2.token`.

@@ -4,7 +4,7 @@
 
 use aesp_record_model::{Input, words::begins_with};
 
-use crate::tables;
+use crate::{code::Syntax, tables};
 
 const BLOCK_INDICATORS: [&str; 5] = [" |", " |-", " |+", " >", " >-"];
 /// With blank ones.
@@ -18,6 +18,7 @@ pub(super) fn end(input: Input<'_, '_>) -> Option<usize> {
     }
     tables::leading_table_end(input)
         .or_else(|| html_table_end(input))
+        .or_else(|| fenced_cell_end(input))
         .or_else(|| yaml_end(input))
         .or_else(|| titled_table_end(input))
 }
@@ -47,8 +48,31 @@ fn html_table_end(input: Input<'_, '_>) -> Option<usize> {
     if !["<table", "<tr>"].iter().any(|tag| begins_with(text.trim_ascii_start(), tag)) {
         return None;
     }
+    last_row_end(text).map(|end| input.start + end)
+}
+
+/// Returns the end of a page's table, or of a file of TOML, whose cell or string holds the text's first code fence.
+fn fenced_cell_end(input: Input<'_, '_>) -> Option<usize> {
+    let text = &input.text[input.start..];
+    let before = &text[..text.find("```")?];
+    let last = |tags: [&str; 2]| tags.iter().filter_map(|tag| before.rfind(tag)).max();
+    let is_in_table = last(["<table", "<TABLE"]) > last(["</table>", "</TABLE>"]);
+    let is_in_string = ["\"\"\"", "'''"].iter().any(|quotes| {
+        let is_open = before.matches(quotes).count() % 2 == 1;
+        is_open && before.rsplit_once(quotes).is_some_and(|(key, _)| key.ends_with("= "))
+    });
+    if !(is_in_table || is_in_string) || Syntax::of(before) != Syntax::Data {
+        return None;
+    }
+    if is_in_string {
+        return (Syntax::of(text) == Syntax::Data).then_some(input.text.len());
+    }
+    last_row_end(text).filter(|end| *end > before.len()).map(|end| input.start + end)
+}
+
+fn last_row_end(text: &str) -> Option<usize> {
     let ends = ["</table>", "</TABLE>", "</tr>", "</TR>"].into_iter();
-    ends.filter_map(|tag| Some(input.start + text.rfind(tag)? + tag.len())).max()
+    ends.filter_map(|tag| Some(text.rfind(tag)? + tag.len())).max()
 }
 
 /// Only a scalar of several lines can hold lines of code.

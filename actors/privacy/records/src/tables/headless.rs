@@ -51,10 +51,9 @@ enum Separator {
 pub fn table_around(text: &str, value: Range<usize>, floor: usize) -> Option<HeadlessTable> {
     let before = &text[floor..value.start];
     let after = &text[value.end..];
-    if before.ends_with('\'')
-        && after.starts_with('\'')
-        && let Some(table) = tuples::around(text, &value, floor)
-    {
+    let is_string = (before.ends_with('\'') && after.starts_with('\''))
+        || ((before.ends_with(", \"") || before.ends_with("(\"")) && after.starts_with('"'));
+    if is_string && let Some(table) = tuples::around(text, &value, floor) {
         return Some(table);
     }
     if before.ends_with('>') && after.starts_with("</td>") {

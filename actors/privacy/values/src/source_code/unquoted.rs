@@ -3,6 +3,7 @@
 use aesp_records::is_among;
 
 use super::identifiers::{echoes, ends_with, is_constant, is_letters_and, words};
+use crate::passwords::is_respelled;
 
 /// In any case.
 #[rustfmt::skip]
@@ -38,6 +39,7 @@ const MAX_NAME_BYTES: usize = 96;
 pub(super) fn is_code(key: &str, value: &str) -> bool {
     let value = value.trim_end_matches([',', ';']);
     value.len() <= MAX_NAME_BYTES
+        && !is_respelled(value)
         && (is_type(value)
             || is_call(value)
             || is_operation(value)

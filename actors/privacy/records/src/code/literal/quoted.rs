@@ -26,6 +26,7 @@ impl Quoted {
 pub(super) fn quoted(bytes: &[u8], at: usize) -> Option<Quoted> {
     match bytes[at..] {
         [b'b' | b'u' | b'r' | b'@', quote @ (b'"' | b'\''), ..] => Some(escaped(bytes, at + 2, quote, 0)),
+        _ if let Some(string) = triple_quoted(bytes, at) => Some(string),
         // JSON in a cell of a CSV file.
         [b'"', b'"', next, ..] if is_word_byte(next) || b"\"+(@$#".contains(&next) => {
             Some(delimited(bytes, at, b"\"\"", Escapes::Doubled(b'"')))
@@ -38,6 +39,20 @@ pub(super) fn quoted(bytes: &[u8], at: usize) -> Option<Quoted> {
         }
         _ => None,
     }
+}
+
+/// Reads a string of one line in three quotes after `= `, as TOML has them.
+fn triple_quoted(bytes: &[u8], at: usize) -> Option<Quoted> {
+    let string = match bytes[at..] {
+        [b'"', b'"', b'"', ..] if bytes[..at].ends_with(b"= ") => {
+            delimited(bytes, at, b"\"\"\"", Escapes::Backslash)
+        }
+        [b'\'', b'\'', b'\'', ..] if bytes[..at].ends_with(b"= ") => {
+            delimited(bytes, at, b"'''", Escapes::None)
+        }
+        _ => return None,
+    };
+    string.is_closed().then_some(string)
 }
 
 fn delimited(bytes: &[u8], at: usize, delimiter: &[u8], escapes: Escapes) -> Quoted {

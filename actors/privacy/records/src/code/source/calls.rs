@@ -23,6 +23,8 @@ pub(super) enum Call<'t> {
     Maps,
     /// It takes a user and her password: `login("ada", "x")`.
     LogsIn,
+    /// Its first argument is a password, as in a program that seeds a database: `bcrypt.hash("x", 10)`.
+    Hashes,
     Unknown,
 }
 
@@ -44,6 +46,12 @@ const LOGINS: [&str; 17] = [
     "login", "Login", "logIn", "signIn", "sign_in", "auth", "basic", "basicAuth", "basic_auth", "BasicAuth", "SetBasicAuth", "setBasicAuth",
     "HTTPBasicAuth", "HTTPDigestAuth", "NetworkCredential", "PasswordAuthentication", "UsernamePasswordCredentials",
 ];
+#[rustfmt::skip]
+const HASHERS: [&str; 9] = [
+    "make_password", "hash_password", "hashPassword", "password_hash", "generate_password_hash", "get_password_hash", "hashpw",
+    "GenerateFromPassword", "encryptPassword",
+];
+const HASHERS_OWNERS: [&str; 5] = ["bcrypt", "BCrypt", "argon2", "pwd_context", "Hash::"];
 const MAX_PATH_BYTES: usize = 64;
 
 /// Returns the path before an opening bracket, such as `os.getenv` or `vec!`.
@@ -57,9 +65,11 @@ pub(super) fn call(path: &str) -> Call<'_> {
     let (owner, name) = path.split_at(path.rfind(['.', ':', '>']).map_or(0, |at| at + 1));
     let is_owned_by = |types: &[&str]| types.iter().any(|listed| owner.contains(listed));
     match name {
-        "date" | "datetime" | "Date" | "DateTime" | "DateOnly" | "Carbon" => Call::Date,
-        "of" | "new" | "parse" | "from_ymd" | "from_ymd_opt" | "fromisoformat"
-            if is_owned_by(&["Date", "date"]) =>
+        "date" | "datetime" | "Date" | "DateTime" | "DateOnly" | "Carbon" | "ISODate" | "LocalDate"
+        | "dayjs" | "moment" | "to_datetime" => Call::Date,
+        "of" | "new" | "parse" | "Parse" | "valueOf" | "fromISO" | "from_ymd" | "from_ymd_opt"
+        | "fromisoformat"
+            if is_owned_by(&["Date", "date", "Carbon"]) =>
         {
             Call::Date
         }
@@ -75,11 +85,14 @@ pub(super) fn call(path: &str) -> Call<'_> {
         "Some" | "Ok" | "String" | "string" | "str" | "bytes" | "byte" | "SecretStr" | "SecretBytes"
         | "Secret" | "Borrowed" | "Owned" | "ptr" | "Ptr" | "useState" | "ref" | "sensitive" | "md5"
         | "MD5" | "crypt" | "bcrypt" | "PASSWORD" | "Password" | "str_" | "bytes_" | "datetime64"
-        | "Timestamp" | "SecretString" | "EmailStr" => Call::Wraps,
+        | "Timestamp" | "SecretString" | "EmailStr" | "NumberLong" => Call::Wraps,
         "unwrap_or" | "unwrap_or_else" | "orElse" | "getOrElse" | "default" | "default_value" => {
             Call::Defaults
         }
         "equals" | "Equals" | "equalsIgnoreCase" => Call::Compares,
+        "encode" if is_owned_by(&["encoder", "Encoder"]) => Call::Wraps,
+        "hash" | "hashSync" | "make" | "create" if is_owned_by(&HASHERS_OWNERS) => Call::Hashes,
+        _ if HASHERS.contains(&name) => Call::Hashes,
         _ if LOGINS.contains(&name) => Call::LogsIn,
         _ if PAIR_SETTERS.contains(&name) => Call::Pairs,
         // An assertion of TAP and AVA, whose argument is a message.
