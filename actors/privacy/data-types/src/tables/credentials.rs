@@ -153,7 +153,7 @@ pub(super) static ROWS: &[Row] = &[
     row("HTTP_AUTHORIZATION", "", SECRET).at("cookie:").fields("cookie|cookie header").parts(headers::session_cookies)
         .examples(&["> Cookie: theme=dark; sid=«{a20}»; _ga=GA1.2.{d10}.{d10}", "Set-Cookie: shop=«{a32}»; Path=/; HttpOnly", "Cookie: session=<id>; lang=en"]),
     // Passwords in URLs are found in `addresses`.
-    PASSWORD.check(plausible::password).fields("password|passwd|passwrd|pswd|pword|passphrase|passcode|password hash|pw hash|pwd hash|pass hash|passwd hash|password digest|security answer|secret answer|\
+    PASSWORD.check(plausible::password).fields("password|passwd|dbpasswd|passwrd|pswd|pword|passphrase|passcode|password hash|pw hash|pwd hash|pass hash|passwd hash|password digest|security answer|secret answer|\
             db pass|database pass|smtp pass|mail pass|email pass|user pass|admin pass|root pass|ftp pass|ssh pass|sudo pass|become pass|vault pass|auth pass|login pass|mysql pass|\
             postgres pass|pg pass|redis pass|redis auth|rediscli auth|mongo pass|default pass|key pass|store pass|require pass|db pw|user pw|admin pw|root pw|bind pw|\
             bind credential")

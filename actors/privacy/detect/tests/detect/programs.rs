@@ -283,3 +283,13 @@ fn commands_for_shares_accounts_and_routers_are_read() {
         "useradd -m -c \"«PERSON Marit Oldenkamp»\" mo\n",
     ]);
 }
+
+#[test]
+fn a_class_names_what_an_element_shows() {
+    check_texts(&[
+        r#"<li><span class="name">«PERSON Marit Quist»</span> <span class="dob muted">«DATE_OF_BIRTH 1980-04-03»</span></li>"#,
+        r#"<div class="h-card"><span class="p-family-name">«PERSON Quist»</span></div>"#,
+        r#"<li><span class="name">Oak Table</span><div class="cell">20794609</div><b class="token">abc123def456ghi</b></li>"#,
+        r#"<p><span class="surname">Called:</span></p>"#,
+    ]);
+}

@@ -32,6 +32,8 @@ const LABELS: [&str; 11] = [
 ];
 /// The attributes of HTML's elements that may name a value.
 const HTML_LABELS: [&str; 3] = ["itemprop", "name", "property"];
+/// A class with such an ending says where an element stands, and not what it holds.
+const LAYOUT_CLASSES: [&str; 5] = ["mobile", "cell", "first", "last", "middle"];
 /// The children that hold the value of a label.
 const VALUES: [&str; 2] = ["value", "AttributeValue"];
 /// The elements whose children all stand for them.
@@ -172,7 +174,9 @@ impl<'t> Elements<'_, 't, '_> {
         if matches!(node.kind, Kind::Input | Kind::Control) {
             return member;
         }
-        let Some(key) = self.known_attribute(node, &HTML_LABELS) else { return member };
+        let Some(key) = self.known_attribute(node, &HTML_LABELS) else {
+            return self.by_class(node, member);
+        };
         let attribute = ["content", "value", "datetime"].iter().find_map(|name| tree.attribute(node, name));
         let text = match &tree.nodes[member.index + 1..node.after] {
             [text] if text.kind.is_text() && tree.attribute(node, "itemprop").is_some() => {
@@ -183,6 +187,28 @@ impl<'t> Elements<'_, 't, '_> {
         let spans = attribute.map(|attribute| &attribute.value).into_iter().chain(text);
         let value: Vec<_> = spans.cloned().map(Piece::new).collect();
         if value.is_empty() { member } else { Member { key, is_labelled: true, value, ..member } }
+    }
+
+    /// A class may name what an element shows: `<span class="last-name">`. Highlighted code has classes such as `token` too.
+    fn by_class(&self, node: &Node<'t>, member: Member<'t>) -> Member<'t> {
+        let tree = self.tree;
+        let [text] = &tree.nodes[member.index + 1..node.after] else { return member };
+        let classes = tree.attribute_text(node, "class").unwrap_or_default().split_ascii_whitespace();
+        let is_label = node.is_named(&["th", "dt", "label", "legend"])
+            || classes.clone().any(|class| class.ends_with("label"))
+            || tree.text[text.content.clone()].trim_end().ends_with(':');
+        let is_key = |class: &&str| {
+            ("dob".len()..=MAX_KEY_BYTES).contains(&class.len())
+                && !LAYOUT_CLASSES.iter().any(|ending| class.ends_with(ending))
+                && self.writer.is_field(class)
+                && !self.writer.is_secret(class)
+        };
+        match classes.clone().find(is_key) {
+            Some(key) if text.kind.is_text() && !is_label => {
+                Member { key, is_labelled: true, value: vec![Piece::new(text.content.clone())], ..member }
+            }
+            _ => member,
+        }
     }
 
     /// Returns an element's text, or else its attribute `value`.
