@@ -5,6 +5,8 @@ use super::{Key, Keys, MAX_KEY_BYTES};
 /// A word that the name of a member below it completes to a field.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub enum Stem {
+    /// `bank.account`
+    Bank,
     /// `birth.date`
     Birth,
     /// `contact.number`
@@ -20,6 +22,7 @@ pub enum Stem {
 impl Stem {
     fn word(self) -> &'static str {
         match self {
+            Self::Bank => "bank",
             Self::Birth => "birth",
             Self::Contact => "contact",
             Self::Insurance => "insurance",

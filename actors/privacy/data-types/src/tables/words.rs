@@ -57,7 +57,8 @@ const ROLES: [(Role, &str); 7] = [
     (Role::Filler, "number|no|num|nr|nbr|value|home|work|primary|secondary|formatted|raw"),
 ];
 
-const STEMS: [(Stem, &str); 5] = [
+const STEMS: [(Stem, &str); 6] = [
+    (Stem::Bank, "bank"),
     (Stem::Birth, "birth|born"),
     (Stem::Contact, "contact|emergency|emergency contact|next of kin|guardian"),
     (Stem::Insurance, "insurance"),

@@ -114,3 +114,8 @@ fn a_formatted_copy_has_its_fields_key() {
         mask,
     );
 }
+
+#[test]
+fn an_account_below_a_bank_is_a_bank_account() {
+    check_marked(&[r#"{"bank":{"name":"Harbour Savings","account":"«US_BANK_NUMBER 12345678»"}}"#], mask);
+}
