@@ -21,8 +21,8 @@ const SEVERAL: &str = "The export has different names or e-mail addresses. Check
 const OTHER_SPELLING: &str = "The Host also has data under this number's other spelling, with or without (0). Erase the number again to reach it.";
 const REPEATED: &str = "The subject was erased before, so this erasure can't count all that is still reversible. Keep the earlier certificate with this one, \
      and erase the person's other identifiers too.";
-const NO_RECIPIENTS: &str = "The export names no recipients, although a session had the subject's data. A result about more than 10,000 identifiers records none. \
-     Look up the sessions of the export's values: aesp audit search --session ID";
+const NO_RECIPIENTS: &str = "The export names no recipients, although a session had the subject's data. An erasure destroys them, \
+     also if a hold keeps values, and a result about more than 10,000 identifiers records none. Look up the sessions of the export's values: aesp audit search --session ID";
 const REVIEW: &str = "Review needs_review before you pass the export on. It has what is linked to this person but may be somebody else's: remove what is.";
 
 /// Returns a warning if a subject is named in a way that misses data: by a person's name, or by one form of a phone number.

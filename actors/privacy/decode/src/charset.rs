@@ -39,7 +39,11 @@ impl Charset {
                 (self.encode(&text) == bytes).then_some(text)?
             }
         };
-        (!text.contains('\0')).then_some(text)
+        // UTF-32 has a NUL for every other character at least, and a damaged or padded file only some.
+        let unpadded = text.trim_end_matches('\0');
+        let nuls = unpadded.matches('\0').count();
+        let is_text = unpadded.len() == text.len() && nuls == 0;
+        (is_text || nuls < unpadded.chars().count() / 8).then_some(text)
     }
 
     /// A text with a character that the set lacks is written as UTF-8, so that nothing is lost.

@@ -109,9 +109,15 @@ impl Opened {
 
 /// Returns whether a text has no control characters but those of text files, terminals and HL7's frames. PDF and RTF may be ASCII, but encode their text.
 fn is_plain(text: &str) -> bool {
-    let is_control =
-        |character: char| character.is_control() && !matches!(character, '\x07'..='\r' | '\x1a'..='\x1c');
-    !text.starts_with("%PDF-") && !text.starts_with("{\\rtf") && !text.contains(is_control)
+    // An archive has hundreds in each header.
+    const MAX_STRAY_NULS: usize = 16;
+    let is_control = |character: char| {
+        character.is_control() && !matches!(character, '\0' | '\x07'..='\r' | '\x1a'..='\x1c')
+    };
+    text.trim_end_matches('\0').matches('\0').count() <= MAX_STRAY_NULS
+        && !text.starts_with("%PDF-")
+        && !text.starts_with("{\\rtf")
+        && !text.contains(is_control)
 }
 
 /// Without the content.

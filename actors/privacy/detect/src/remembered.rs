@@ -161,7 +161,7 @@ impl Remembered {
 
     /// Returns the fingerprints of a finding's value, of that as a file in Windows-1252 has it when it is read as UTF-8, of a name
     /// without its title, suffix or remark, of an address on one line, of a phone number without its country code and with `00` before it,
-    /// of a postcode without its space, of a date in eight digits, of the distinctive parts of a name or an address, and of those with `ue` for `ü`.
+    /// of a postcode without its space, of a date in eight digits, of the distinctive parts of a name or an address, and of those with `ue` for `ü` or `Road` for `Rd`.
     #[must_use]
     pub fn fingerprints(&self, finding: &Finding) -> Vec<Fingerprint> {
         let bare = if finding.data_type.name == PERSON { names::bare(&finding.value) } else { None };
@@ -192,6 +192,7 @@ impl Remembered {
         let mut respelled = Vec::new();
         if matches!(finding.data_type.name.as_str(), PERSON | "LOCATION") {
             respelled.extend(values.iter().filter_map(|value| names::with_digraphs(value)));
+            respelled.extend(values.iter().filter_map(|value| postal::with_other_ending(value)));
         }
         let spellings = values.into_iter().chain(respelled.iter().map(String::as_str));
         spellings.filter_map(|value| self.fingerprint(value)).collect()

@@ -162,3 +162,12 @@ pub fn is_hint(name: &str, value: &str) -> bool {
     }
     value.ends_with(['.', '?']) || source_code::is_name(name, value, Form::Literal)
 }
+
+/// Returns whether a value is a command, as under a script's name: `"reset-password": "node reset.js"`.
+pub fn is_command(value: &str) -> bool {
+    #[rustfmt::skip]
+    const PROGRAMS: [&str; 16] = [
+        "node", "npm", "npx", "yarn", "pnpm", "tsx", "ts-node", "deno", "bun", "python", "python3", "php", "bash", "sh", "docker", "cargo",
+    ];
+    value.split_once(' ').is_some_and(|(program, _)| PROGRAMS.contains(&program))
+}

@@ -26,7 +26,7 @@ const STAND_INS: &str = "account|admin|administrator|anon|anonymised|anonymized|
     order|orders|other|owner|patient|payment|pending|person|placeholder|private|product|redacted|recipient|removed|sales|sample|seller|sender|service|shop|\
     staff|store|student|supplier|support|system|team|temp|test|tester|testing|unassigned|undefined|unknown|unnamed|user|vendor|visitor|withheld";
 
-/// Words in the names of teams, senders and reports, and of well-known vendors. Hardly anybody has one for a surname.
+/// Words in the names of teams, senders and reports, in headings, and of well-known vendors. Hardly anybody has one for a surname.
 const BUSINESS: &str = include_str!("business_words.txt");
 
 /// Returns whether all of several words are those of a team or a service: `Customer Success`.

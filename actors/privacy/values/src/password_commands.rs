@@ -12,7 +12,7 @@ use aesp_decode::{
 use crate::{defaults, plausible};
 
 /// Parts of the programs' names, and of the options that make a program read a password.
-pub const SIGNS: [&str; 14] = [
+pub const SIGNS: [&str; 17] = [
     "passwd",
     "newusers",
     "kinit",
@@ -23,6 +23,9 @@ pub const SIGNS: [&str; 14] = [
     "--with-token",
     "net user ",
     "net use ",
+    "sqlplus ",
+    "smbclient ",
+    "config set ",
     "identified with ",
     "set password for ",
     "convertto-securestring ",
@@ -343,6 +346,11 @@ fn operand<'t>(before: &str, name: &str, arguments: &[Word<'t>]) -> Option<Word<
         ("htpasswd" | "mosquitto_passwd", [_, _, password]) if has_option('b') => Some(*password),
         ("passwd", [password]) if before.ends_with("openssl ") && arguments.len() > 1 => Some(*password),
         ("mkpasswd", [password]) if arguments.len() > 1 && !has_option('l') => Some(*password),
+        ("sqlplus", [login, ..]) => login_password(*login, '/', Some('@')),
+        ("smbclient", _) => operands.iter().find_map(|login| login_password(*login, '%', None)),
+        ("config" | "CONFIG", [_, key, password]) if matches!(key.text, "requirepass" | "masterauth") => {
+            Some(*password)
+        }
         ("net", [verb, others @ ..]) if verb.text == "use" => {
             let after_share = others.iter().skip_while(|word| !word.text.contains("\\\\")).skip(1);
             let mut words = after_share.filter(|word| !word.text.starts_with('/'));
@@ -353,4 +361,12 @@ fn operand<'t>(before: &str, name: &str, arguments: &[Word<'t>]) -> Option<Word<
         }
         _ => None,
     }
+}
+
+/// Returns the password in a word such as `scott/tiger@db`.
+fn login_password(word: Word<'_>, separator: char, end: Option<char>) -> Option<Word<'_>> {
+    let word = word.unquoted();
+    let rest = word.skip(word.text.find(separator).filter(|at| *at > 0)? + 1);
+    let length = end.and_then(|end| rest.text.rfind(end)).unwrap_or(rest.text.len());
+    (!word.text.starts_with('@')).then_some(Word { text: &rest.text[..length], ..rest })
 }

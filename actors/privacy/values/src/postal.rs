@@ -289,3 +289,17 @@ pub fn parts(address: &str) -> impl Iterator<Item = &str> {
         .map(str::trim_ascii)
         .filter(move |part| !part.is_empty() && part.len() < address.len())
 }
+
+/// Returns a street with its kind written out if that is abbreviated, and the reverse: `9 Ash Road` for `9 Ash Rd`.
+pub fn with_other_ending(street: &str) -> Option<String> {
+    #[rustfmt::skip]
+    const ENDINGS: [[&str; 2]; 8] = [
+        ["St", "Street"], ["Rd", "Road"], ["Ave", "Avenue"], ["Ln", "Lane"], ["Dr", "Drive"], ["Blvd", "Boulevard"], ["Ct", "Court"], ["Pl", "Place"],
+    ];
+    let (start, ending) = street.trim_end_matches('.').rsplit_once(' ')?;
+    let other = |pair: &[&'static str; 2]| {
+        Some(pair[1 - pair.iter().position(|one| one.eq_ignore_ascii_case(ending))?])
+    };
+    let other = ENDINGS.iter().find_map(other)?;
+    is_address(street).then(|| format!("{start} {other}"))
+}

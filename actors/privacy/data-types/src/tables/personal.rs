@@ -44,10 +44,11 @@ pub(super) static ROWS: &[Row] = &[
         .examples(&["«020 7946 0958»", "«06 39 98 12 34»", "«(02) 5550 1234»", "01-02-2024 10", "02134-1234", "(2019) 12-34"]),
     PHONE.shape(r"\+?(?:\(\+?\d{1,5}\)[ .-]?)?\d{1,15}(?:[ ./-]?\(\d{1,5}\) ?\d{1,10})?(?:[ ./-]\d{1,10}){0,6}(?: ?(?:x|ext\.? ?)\d{1,6})?").check(plausible::phone)
         .context("phone|phones|telephone|tel|mobile|cell|cellphone|fax|call me|call us|call him|call her|call them|call on|call at|calling|dial|text me|reach me|\
-            my number|emergency contact|next of kin|sms|whatsapp|hotline|landline|voicemail|telefon|teléfono|téléphone|telefone|telefono")
+            my number|emergency contact|next of kin|sms|whatsapp|hotline|landline|voicemail|telefon|teléfono|téléphone|telefone|telefono|\
+            mobil|handy|telefax|durchwahl|rufnummer|tél|móvil|celular|cellulare|telefoon|mobiel")
         .fields("mobile|cell|tel|fax|pager|landline|msisdn|whatsapp|contact number|contact no|caller id|callback number|telno|telnr|mobileno|\
             from number|to number|caller number|calling number|called number|dialled number|dialed number|wa id|sms number|mob|ph nbr|ph nr|ph no|ph num|phn num|phn no|phn nbr|phone day|hm phn|wk phn|home phn|work phn|cell phn|hm ph|wk ph|home ph|work ph|cell ph|mobile ph|bus ph")
-        .examples(&["Call me on «5550 1234».", "«555 0132» (mobile)", "cell=«4155550132»", "phone bought 2024-01-15", "'phone': None, 'order': 12345678"]),
+        .examples(&["Call me on «5550 1234».", "«555 0132» (mobile)", "Mobil «0171/5550124»", "cell=«4155550132»", "phone bought 2024-01-15", "'phone': None, 'order': 12345678"]),
     PHONE.shape(r"0[1-9]\d{1,4} / \d{2,8}(?:[ -]\d{1,4}){0,3}").check(plausible::phone).context("phone|telephone|tel|mobile|mobil|fax|telefon|telefax")
         .examples(&["Tel. «0171 / 555 01 23»", "Tel.: «0171 / 555 01 23»", "Fax «030 / 123 456 79»", "page 030 / 123 456 79"]),
     // After these words only a number of the usual length counts.

@@ -69,6 +69,7 @@ impl<'d> Evidence<'d> {
             || is_count(name)
             || (scope.parent.role == Role::Serial && is_measure(key, leaf))
             || (name == "name" && leaf.written.is_some() && names_step(leaf))
+            || (leaf.written.is_some() && is_make_target(name, leaf))
             || builds_object(name)
             || key.is_count(leaf.text)
             || captions::is_caption(&self.detector.keys, key, name, leaf.text, leaf.form());
@@ -82,6 +83,20 @@ fn names_step(value: &Leaf<'_>) -> bool {
     let next = rest[..rest.floor_char_boundary(MAX_STEP_BYTES)].lines().nth(1).unwrap_or_default();
     let key = next.strip_prefix("  ").and_then(|line| line.trim_start().split_once(':'));
     key.is_some_and(|(key, _)| STEP_KEYS.contains(&key)) && !given_names::has_given_name(value.text)
+}
+
+/// Returns whether a key begins a rule of a Makefile, whose value is other targets above a recipe.
+fn is_make_target(key: &str, value: &Leaf<'_>) -> bool {
+    let (before, rest) = value.string().text.split_at(value.in_string(0..0).start);
+    let margin = before.strip_suffix(": ").and_then(|before| before.strip_suffix(key));
+    let is_in_target = |sign: char| sign.is_ascii_lowercase() || " -_".contains(sign);
+    let begins_command = |sign: char| sign.is_ascii_lowercase() || "@$.".contains(sign);
+    margin.is_some_and(|margin| margin.is_empty() || margin.ends_with('\n'))
+        && key.chars().all(is_in_target)
+        && rest
+            .trim_start_matches(is_in_target)
+            .strip_prefix("\n\t")
+            .is_some_and(|recipe| recipe.starts_with(begins_command))
 }
 
 fn is_column_name(value: &str) -> bool {

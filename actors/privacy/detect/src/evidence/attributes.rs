@@ -20,7 +20,8 @@ const PERSONAL_ENDINGS: &str = "salary|job title|hire date|hired at|hired on|dat
 /// These count as whole names: a `max_age` is a cache's.
 const PERSONAL_NAMES: &str =
     "age|sex|wage|hired|profession|alter|beruf|âge|sexe|edad|sexo|idade|età|leeftijd";
-const DEPARTMENT_NAMES: &str = "department|dept|department name|abteilung|département|departamento|afdeling";
+const WEAK_NAMES: &str =
+    "login|username|department|dept|department name|abteilung|département|departamento|afdeling";
 const OBJECT_NAMES: &str = "host|hostname|ip|ip address|cpu|cpus|cores|memory|ram|disk|os|uptime|port|replicas|namespace|ready|cluster|\
     serial|serial number|asset tag|manufacturer|supplier|aisle|product id|item id|material|budget|headcount|species|breed|vintage";
 /// Those of a kubeconfig's users, of cloud-init's and of Ansible's.
@@ -43,7 +44,7 @@ static TRIE: LazyLock<Trie> = LazyLock::new(|| {
     for (bits, names) in [
         (OF_PERSON | IS_ENDING, PERSONAL_ENDINGS),
         (OF_PERSON, PERSONAL_NAMES),
-        (IN_DEPARTMENT, DEPARTMENT_NAMES),
+        (IN_DEPARTMENT, WEAK_NAMES),
         (OF_OBJECT, OBJECT_NAMES),
         (OF_ACCOUNT, ACCOUNT_NAMES),
         (OF_PLACE, PLACE_NAMES),

@@ -7,9 +7,9 @@ use aesp_data_types::{
 use aesp_records::{Form, in_angle_brackets};
 use aesp_values::{
     captions::{
-        MAX_CAPTION_BYTES, begins_sentence, is_button, is_column_number, is_column_type, is_complaint,
-        is_group, is_hint, is_input_mask, is_instruction, is_program, is_secret_column, is_selector,
-        is_update_mode, is_widget, names_kubernetes_secret,
+        MAX_CAPTION_BYTES, begins_sentence, is_button, is_column_number, is_column_type, is_command,
+        is_complaint, is_group, is_hint, is_input_mask, is_instruction, is_program, is_secret_column,
+        is_selector, is_update_mode, is_widget, names_kubernetes_secret,
     },
     key_words::words,
     plausible, validation,
@@ -78,6 +78,7 @@ pub(super) fn is_caption(keys: &Keys, key: Key<'_>, name: &str, value: &str, for
         || names_kubernetes_secret(name, value)
         || is_button(name, value)
         || is_selector(value)
+        || is_command(value)
         || is_update_mode(name, value)
         || (is_capitalised_once && is_label(keys, rule, value.trim_end_matches(':')))
         || is_message()

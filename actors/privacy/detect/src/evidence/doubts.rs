@@ -18,8 +18,8 @@ use super::{
     attributes, below_things, certainty, document_numbers,
     goods::{self, Orders},
     scope::{
-        ADDRESS, HOLDS_NAMES, NAMED, OF_OBJECT, OF_PLACE, PAIR, PERSONAL, PERSONAL_KEY, PERSONAL_NULL,
-        SUPPLIED, Scope, THING,
+        ADDRESS, HOLDS_NAMES, NAMED, OF_OBJECT, OF_PERSON, OF_PLACE, PAIR, PERSONAL, PERSONAL_KEY,
+        PERSONAL_NULL, SUPPLIED, Scope, THING,
     },
     unlisted::{Candidate, Tally},
 };
@@ -268,7 +268,9 @@ impl<'d> Doubts<'d> {
 
     fn count(&mut self, doubt: &Doubt<'d>, is_personal: bool) {
         let is_thing = doubt.shows & THING != 0;
-        let is_described = doubt.kind == Kind::FullName
+        let is_one_name =
+            doubt.kind == Kind::Name && doubt.form == Form::Data && doubt.shows & OF_PERSON != 0;
+        let is_described = (doubt.kind == Kind::FullName || is_one_name)
             && doubt.shows & (THING | PAIR) == 0
             && attributes::describes_person(doubt.shows)
             && !things::names_thing(&self.values[doubt.value.clone()]);

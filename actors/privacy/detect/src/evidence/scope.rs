@@ -43,7 +43,7 @@ pub(super) const RESOURCE: u32 = 1 << 7;
 pub(super) const OF_PERSON: u32 = 1 << 8;
 /// A member such as `cpu`, which outweighs one such as `department`.
 pub(super) const OF_OBJECT: u32 = 1 << 9;
-/// A member such as `department`, which goods have too.
+/// A member such as `department` or `login`, which goods and firms have too.
 pub(super) const IN_DEPARTMENT: u32 = 1 << 10;
 /// That department is a shop's.
 pub(super) const IN_SHOP: u32 = 1 << 11;

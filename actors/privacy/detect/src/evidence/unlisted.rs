@@ -19,7 +19,8 @@ const MIN_COMMON_NAMES: usize = 2;
 /// Words of a key that don't say whose name it is.
 const FILLERS: [&str; 8] = ["name", "names", "s", "full", "display", "printed", "text", "value"];
 /// Forms ask only for the given names of these.
-const RELATIVES: [&str; 7] = ["child", "pupil", "dependent", "dependant", "husband", "wife", "sibling"];
+const RELATIVES: [&str; 9] =
+    ["child", "son", "daughter", "pupil", "dependent", "dependant", "husband", "wife", "sibling"];
 /// Words for things that may stand for a person, if the values show it.
 const AMBIGUOUS_WORDS: [&str; 5] = ["agent", "provider", "account", "supplier", "courier"];
 
@@ -72,7 +73,14 @@ impl Candidate {
     pub(super) fn of(keys: &Keys, key: &str, value: &str) -> Option<Self> {
         let is_full = value.contains(' ');
         let says_name = says_name(key);
-        if key.len() > MAX_KEY_BYTES || !(is_full || says_name) || plausible::leading_name(value) != value {
+        let is_relative = is_among(
+            &RELATIVES,
+            key.trim_end_matches(|last: char| last.is_ascii_digit() || " _".contains(last)),
+        );
+        if key.len() > MAX_KEY_BYTES
+            || !(is_full || says_name || is_relative)
+            || plausible::leading_name(value) != value
+        {
             return None;
         }
         let owner = owner_of_half(key);
@@ -89,7 +97,7 @@ impl Candidate {
         let is_half = owner.is_some_and(|owner| is_role || owner.len() <= MAX_ABBREVIATION_BYTES);
         let may_be_asked_for = is_full || is_half || RELATIVES.contains(&singular);
         Some(Self {
-            is_asked_for: may_be_asked_for && !is_thing && (says_name || is_role),
+            is_asked_for: may_be_asked_for && !is_thing && (says_name || is_role || is_relative),
             is_confirmed: has_given_name(value),
             is_alike: !places::names_place(value),
         })

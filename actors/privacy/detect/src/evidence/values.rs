@@ -165,7 +165,9 @@ impl<'d> Evidence<'d> {
                 (None, Some(rule))
                     if leaf.form() == Form::Data && names::is_surname_under(name(), leaf.text) =>
                 {
-                    self.doubt_whole(scope, rule, Kind::Name, leaf)
+                    let kind =
+                        if name().eq_ignore_ascii_case("patient") { Kind::Unusual } else { Kind::Name };
+                    self.doubt_whole(scope, rule, kind, leaf)
                 }
                 (None, Some(rule)) => self.odd(scope, rule, Kind::Odd, leaf),
                 (None, None) if scope.key.is_field() && passwords::is_own_name(leaf.text, leaf.form()) => {

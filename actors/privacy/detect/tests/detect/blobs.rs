@@ -241,3 +241,14 @@ fn plain_content_that_is_valid_base64_is_scanned_as_it_stands() {
     let json = json!({ "mimeType": "text/plain", "content": key }).to_string();
     assert_eq!(mask(&json), json!({ "mimeType": "text/plain", "content": "[AWS_ACCESS_KEY]" }).to_string());
 }
+
+#[test]
+fn a_stray_nul_or_padding_does_not_make_a_text_binary() {
+    for media_type in ["text/csv", "application/octet-stream"] {
+        for ending in ["a\0b\r\n".to_owned(), "\0".repeat(400)] {
+            let blob = |text: &str| resource(media_type, &encoded(&format!("{text}{ending}"))).to_string();
+            let findings = scan(&blob(FILE));
+            assert!(findings.iter().any(|finding| finding.value == "Müller"), "{media_type} {ending:?}");
+        }
+    }
+}

@@ -764,3 +764,15 @@ fn an_authors_name_leaves_the_words_of_later_code_alone() {
     let table = "Day,Price\nMonday,$4.50\nTuesday,$5.00\n";
     assert_eq!(after("first_name,last_name\nAnn,Day\nBo,Price\n")(table), table);
 }
+
+#[test]
+fn a_hidden_street_is_found_with_its_kind_written_out() {
+    let later = after("address,plan\n\"2210 Fillmore St, Truro\",gold\n9 Ash Road,free\n");
+    assert_eq!(later("2210 Fillmore Street and 9 Ash Rd"), "[LOCATION] and [LOCATION]");
+}
+
+#[test]
+fn the_words_of_a_heading_among_names_are_not_sought() {
+    let later = after("Student,ID\nPoints Possible,\n\"Vosskuhle, Henrike\",101\n");
+    assert_eq!(later("Possible causes: Points were lost."), "Possible causes: Points were lost.");
+}

@@ -114,3 +114,14 @@ fn a_segment_of_hl7_is_no_row_without_a_header() {
         "MSH|^~\\&|A|B\nIN1|1|A|B|Acme Ins||||G123||||||||«PERSON Trew»^«PERSON Ann»|SEL|«DATE_OF_BIRTH 19700101»|«LOCATION 1 Elm St»\n",
     ]);
 }
+
+#[test]
+fn patients_children_and_users_are_people() {
+    check_texts(&[
+        "date,patient,room\n2026-01-02,«PERSON Smith»,4\n2026-01-02,«PERSON Garcia»,5\n",
+        "name,age\n«PERSON Tilda»,3\n«PERSON Bo»,4\n",
+        "Email,Child\n«EMAIL_ADDRESS s@x.example»,«PERSON Tilda»\n",
+        "username,name\nta75,«PERSON Thorben Achterberg»\nhv81,«PERSON Henrike Vosskuhle»\n",
+        "login,name\nacme,Acme\nharbour,Harbour Labs\n",
+    ]);
+}

@@ -293,3 +293,26 @@ fn a_class_names_what_an_element_shows() {
         r#"<p><span class="surname">Called:</span></p>"#,
     ]);
 }
+
+#[test]
+fn signatures_descriptions_and_scripts_are_no_values() {
+    check_texts(&[
+        "`login(password: string, remember?: boolean)`\n",
+        "- password: string (optional)\n- first_name: Max 50 chars\n- password: allow 64 characters\n- `address` (string): server address\n",
+        r#"{"scripts":{"reset-password":"node reset.js"}}"#,
+        "reset-password: build\n\t./reset\n\nsecret: deps keys\n\t@./generate\n",
+        "password: «PASSWORD hunter22»\n\nfirst_name: «PERSON Max»\n",
+    ]);
+}
+
+#[test]
+fn the_password_of_a_connection_is_found_by_its_position() {
+    check_texts(&[
+        "<?php\n$db = new mysqli('localhost', 'root', '«PASSWORD Sommer2024»', 'shop');\n",
+        "import java.sql.*;\nvar db = DriverManager.getConnection(url, \"root\", \"«PASSWORD Sommer2024»\");\n",
+        "sqlplus scott/«PASSWORD Tiger2024»@db\nsqlplus / as sysdba\nsqlplus -s $USER/$PASSWORD@db @jobs/run.sql\n",
+        "smbclient -U bob%«PASSWORD Smb2024x» //files/home",
+        "zip -P «PASSWORD Zip2024pw» a.zip a",
+        "CONFIG SET requirepass «PASSWORD Sommer2024»",
+    ]);
+}

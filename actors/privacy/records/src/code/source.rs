@@ -95,6 +95,8 @@ enum Items {
     Tuple,
     /// A user and her password.
     Login,
+    /// A database, a user and her password.
+    Connection,
     /// Keys and values in turns.
     Pairs,
     /// The key of a subscript.
@@ -129,7 +131,7 @@ impl Frame<'_> {
 
     /// Returns whether its values belong to a container of their own.
     fn is_container(&self) -> bool {
-        matches!(self.items, Items::Unknown | Items::Values)
+        matches!(self.items, Items::Unknown | Items::Values | Items::Connection)
     }
 }
 
@@ -361,6 +363,7 @@ impl<'t> Reader<'t, '_, '_> {
             }
             Items::Tuple if frame.commas == 1 => Clause::of(key.filter(|key| knows(key))),
             Items::Login if frame.commas == 1 => Clause::of(Some("password")),
+            Items::Connection if frame.commas == 2 => Clause::of(Some("password")),
             Items::Pairs if frame.commas % 2 == 1 => Clause::of(key),
             _ => Clause::default(),
         };

@@ -42,7 +42,7 @@ fn programs(option: u8) -> &'static [&'static str] {
             "useradd",
             "usermod",
         ],
-        b'P' => &["sqlcmd", "bcp", "mosquitto_pub", "mosquitto_sub", "ipmitool"],
+        b'P' => &["sqlcmd", "bcp", "mosquitto_pub", "mosquitto_sub", "ipmitool", "zip", "unzip"],
         b'a' => &["redis-cli", "valkey-cli"],
         b'w' => &["ldapsearch", "ldapadd", "ldapmodify", "ldapdelete", "ldapwhoami"],
         _ => &[],

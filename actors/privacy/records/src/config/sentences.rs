@@ -10,6 +10,8 @@ const FUNCTION_WORDS: [&str; 34] = [
 /// The first words of a parameter's description.
 const DESCRIPTIONS: [&str; 11] =
     ["the", "a", "an", "your", "this", "optional", "required", "whether", "if", "must", "should"];
+/// The first words of a changelog's entry.
+const CHANGES: [&str; 8] = ["allow", "allows", "support", "supports", "accept", "accepts", "validate", "fix"];
 /// Labels whose values are often words in lower case.
 #[rustfmt::skip]
 const REMARK_LABELS: [&str; 24] = [
@@ -32,6 +34,13 @@ pub(super) fn is_sentence(value: &str) -> bool {
 pub(super) fn is_description(key: &str, value: &str) -> bool {
     let Some((first, rest)) = value.split_once(' ') else { return false };
     if is_among(&DESCRIPTIONS, first) && rest.starts_with(|sign: char| sign.is_lowercase() || sign == '`') {
+        return true;
+    }
+    let is_limit = is_among(&["max", "max.", "min.", "maximum", "minimum"], first)
+        && rest.starts_with(|sign: char| sign.is_ascii_digit());
+    let names_address =
+        value.ends_with(" address") && value.chars().all(|sign| sign.is_lowercase() || sign == ' ');
+    if is_limit || names_address || CHANGES.contains(&first) {
         return true;
     }
     let noun = key.rsplit(['_', ' ', '-', '.']).next().unwrap_or_default();

@@ -60,7 +60,9 @@ pub(super) fn is_type(text: &str) -> bool {
         if is_sized || rest.bytes().all(|byte| b"?!)[]}:".contains(&byte)) {
             return true;
         }
-        if continues.iter().any(|sign| rest.starts_with(sign)) {
+        let has_remark =
+            word.starts_with(char::is_lowercase) && (rest.starts_with(", ") || rest.starts_with(" ("));
+        if has_remark || continues.iter().any(|sign| rest.starts_with(sign)) {
             return true;
         }
     }

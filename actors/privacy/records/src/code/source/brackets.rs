@@ -123,6 +123,7 @@ impl<'t> Reader<'t, '_, '_> {
             Call::Lists if clause.target.is_some_and(knows) => Frame { items: Items::Values, ..frame },
             Call::Pairs => Frame { items: Items::Pair, ..frame },
             Call::LogsIn => Frame { items: Items::Login, ..frame },
+            Call::Connects => Frame { items: Items::Connection, ..frame },
             Call::Hashes => Frame { clause: Clause::of(Some("password")), ..frame },
             Call::Maps => Frame { items: Items::Pairs, ..frame },
             Call::Sets(_) | Call::Lists | Call::Unknown => frame,

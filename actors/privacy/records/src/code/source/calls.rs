@@ -23,6 +23,8 @@ pub(super) enum Call<'t> {
     Maps,
     /// It takes a user and her password: `login("ada", "x")`.
     LogsIn,
+    /// It takes a database, a user and her password: `new PDO(dsn, "app", "x")`.
+    Connects,
     /// Its first argument is a password, as in a program that seeds a database: `bcrypt.hash("x", 10)`.
     Hashes,
     Unknown,
@@ -93,6 +95,10 @@ pub(super) fn call(path: &str) -> Call<'_> {
         "encode" if is_owned_by(&["encoder", "Encoder"]) => Call::Wraps,
         "hash" | "hashSync" | "make" | "create" if is_owned_by(&HASHERS_OWNERS) => Call::Hashes,
         _ if HASHERS.contains(&name) => Call::Hashes,
+        "mysqli" | "mysqli_connect" | "mysql_connect" | "PDO" | "getConnection" | "Sequelize" => {
+            Call::Connects
+        }
+        "connect" if is_owned_by(&["DBI", "mysql", "MySQL", "pymssql"]) => Call::Connects,
         _ if LOGINS.contains(&name) => Call::LogsIn,
         _ if PAIR_SETTERS.contains(&name) => Call::Pairs,
         // An assertion of TAP and AVA, whose argument is a message.
