@@ -85,7 +85,8 @@ impl Item {
         let is_renamed =
             has_name && expression.ends_with(|last: char| is_in_name(last) || ")'\"`]".contains(last));
         let is_column = has_name && (expression.is_empty() || expression.ends_with('.'));
-        let columns = shown_columns(selected(if is_renamed { expression } else { whole }));
+        let results = results(selected(if is_renamed { expression } else { whole }));
+        let columns = results.into_iter().flat_map(shown_columns).collect();
         Alias { name: if is_renamed || is_column { name } else { "" }, columns }
     }
 }
@@ -125,6 +126,30 @@ fn selected(expression: &str) -> &str {
         }
         _ => expression,
     }
+}
+
+/// Returns the branches of an expression if it is a `CASE` or an `IIF`, and else all of it.
+fn results(expression: &str) -> Vec<&str> {
+    let mut tokens = Tokens { query: expression, at: 0 };
+    let first = tokens.next().map_or("", |token| &expression[token]);
+    let is_call = is_among(&["iif", "if"], first);
+    if !is_call && !first.eq_ignore_ascii_case("case") {
+        return vec![expression];
+    }
+    let mut results = Vec::new();
+    let mut start = None;
+    let mut depth = 0_usize;
+    for token in tokens {
+        let word = &expression[token.clone()];
+        let is_comma = is_call && depth == 1 && word == ",";
+        let begins = is_comma || is_among(&["then", "else"], word);
+        if begins || is_among(&["when", "end"], word) || (is_call && depth == 1 && word == ")") {
+            results.extend(start.map(|start| expression[start..token.start].trim()));
+            start = begins.then_some(token.end);
+        }
+        depth = (depth + usize::from(word == "(")).saturating_sub(usize::from(word == ")"));
+    }
+    results
 }
 
 /// Returns the named columns of a query and its subqueries. Any other text has none. Time is linear.

@@ -43,8 +43,12 @@ impl<'a> Record<'a> {
             "PERSON" if finding.rule != REMEMBERED && self.name.len() <= NAME_PARTS => {
                 self.name.push(finding)
             }
-            "LOCATION" if finding.value.contains(' ') && self.places.len() < MAX_PLACES => {
-                self.places.push(&finding.value)
+            "LOCATION" => {
+                let lines = finding.value.split([',', '\n']).map(str::trim);
+                let places = std::iter::once(finding.value.as_str())
+                    .chain(lines.filter(|line| line.len() < finding.value.len()));
+                let room = MAX_PLACES - self.places.len();
+                self.places.extend(places.filter(|place| place.contains(' ')).take(room));
             }
             _ => {}
         }

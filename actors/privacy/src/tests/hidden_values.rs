@@ -235,7 +235,12 @@ async fn an_erasure_reaches_a_later_row_with_the_parts_of_her_name() {
 
 #[tokio::test]
 async fn an_erasure_reaches_her_invoice_beside_the_shops_account_but_not_a_namesakes() {
-    for (street, is_hers) in [("Lindenallee 12", true), ("Bergweg 3", false)] {
+    for (street, is_hers) in [
+        ("Lindenallee 12", true),
+        ("Lindenallee 12, Celle", true),
+        ("Bergweg 3", false),
+        ("Bergweg 3, Celle", false),
+    ] {
         let fixture = Fixture::new().await;
         let values = HiddenValues::default();
         let email = "marit@example.org";

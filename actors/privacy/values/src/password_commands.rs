@@ -12,7 +12,7 @@ use aesp_decode::{
 use crate::{defaults, plausible};
 
 /// Parts of the programs' names, and of the options that make a program read a password.
-pub const SIGNS: [&str; 17] = [
+pub const SIGNS: [&str; 18] = [
     "passwd",
     "newusers",
     "kinit",
@@ -24,6 +24,7 @@ pub const SIGNS: [&str; 17] = [
     "net user ",
     "net use ",
     "sqlplus ",
+    "rabbitmqctl ",
     "smbclient ",
     "config set ",
     "identified with ",
@@ -348,7 +349,12 @@ fn operand<'t>(before: &str, name: &str, arguments: &[Word<'t>]) -> Option<Word<
         ("mkpasswd", [password]) if arguments.len() > 1 && !has_option('l') => Some(*password),
         ("sqlplus", [login, ..]) => login_password(*login, '/', Some('@')),
         ("smbclient", _) => operands.iter().find_map(|login| login_password(*login, '%', None)),
-        ("config" | "CONFIG", [_, key, password]) if matches!(key.text, "requirepass" | "masterauth") => {
+        ("rabbitmqctl", [verb, _, password]) if matches!(verb.text, "add_user" | "change_password") => {
+            Some(*password)
+        }
+        ("config" | "CONFIG", [_, key, password])
+            if matches!(key.text, "requirepass" | "masterauth") || key.text.ends_with(":_authToken") =>
+        {
             Some(*password)
         }
         ("net", [verb, others @ ..]) if verb.text == "use" => {

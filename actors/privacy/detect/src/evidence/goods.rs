@@ -24,7 +24,7 @@ pub(super) struct Orders {
 }
 
 pub(super) fn names_supplier(key: &str) -> bool {
-    ["supplier", "vendor", "manufacturer"].iter().any(|word| has_word(key, word))
+    ["supplier", "vendor", "manufacturer", "support"].iter().any(|word| has_word(key, word))
 }
 
 /// Returns whether a record's `name` is a thing's beside its author, or a firm's beside an address at its own domain.

@@ -125,3 +125,11 @@ fn patients_children_and_users_are_people() {
         "login,name\nacme,Acme\nharbour,Harbour Labs\n",
     ]);
 }
+
+#[test]
+fn goods_beside_a_support_address_and_a_label_in_the_plural_are_nobody() {
+    check_texts(&[
+        "sku,name,price,support_email\nA1,Desk Lamp,49,«EMAIL_ADDRESS help@acme.example»\nA2,Bookcase,99,«EMAIL_ADDRESS care@oak.example»\n",
+        "first_name: Given name(s)\nplan: Plan\n",
+    ]);
+}

@@ -316,3 +316,26 @@ fn the_password_of_a_connection_is_found_by_its_position() {
         "CONFIG SET requirepass «PASSWORD Sommer2024»",
     ]);
 }
+
+#[test]
+fn a_secret_after_its_key_is_found_in_any_call() {
+    check_texts(&[
+        "import os\nframe = spark.read.option(\"password\", \"«PASSWORD Kx92mmQp7z»\").load()\n",
+        "import os\nrequest.add_header(\"X-Api-Key\", \"«SECRET 9f8a7c6d5e4f3a2b1c0d»\")\n",
+        "using System;\nvar form = new Form { { \"password\", \"«PASSWORD Kx92mmQp7z»\" } };\n",
+        "import os\ncheck(\"password\", \"newPassword2\")\nread(\"secret\", \"utf8\")\nrename(\"api_key\", \"service_api_key_v2\")\n",
+        "rabbitmqctl add_user bob «PASSWORD Kx92mmQp7z»",
+        "npm config set //registry.example/:_authToken «PASSWORD 7f3a09c4-1be2»",
+        "dotnet user-secrets set \"Db:Password\" \"«PASSWORD Kx92mmQp7z»\"",
+        "line vty 0 4\n password 7 «PASSWORD 0822455D0A16»\n",
+    ]);
+}
+
+#[test]
+fn the_values_that_pandas_counts_are_its_columns() {
+    check_texts(&[
+        "(999, 3)\nlast_name\n«PERSON Oldenkamp»     12\n«PERSON Hollerbach»     7\nName: count, dtype: int64\n",
+        "«PERSON Oldenkamp»     12\n«PERSON Hollerbach»     7\nName: last_name, dtype: int64\n",
+        "(999, 3)\nplan\nGold      12\nSilver     7\nName: count, dtype: int64\n",
+    ]);
+}

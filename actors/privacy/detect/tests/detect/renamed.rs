@@ -25,6 +25,10 @@ fn an_alias_is_found_however_it_is_written() {
         "last_name || ', ' || first_name AS who",
         "last_name + ' ' + first_name AS who",
         "group_concat(last_name, ', ') who",
+        "json_group_object(id, last_name) who",
+        "CASE WHEN dob IS NULL THEN 'n/a' ELSE upper(last_name) END AS who",
+        "case kind when 1 then last_name end who",
+        "iif(coalesce(dob, 0) = 0, 'n/a', last_name) who",
         "(SELECT m.last_name FROM c m WHERE m.id = c.boss) AS who",
     ] {
         assert_eq!(aliases(&format!("SELECT {item}, sum(total) spent FROM c")), ["who=last_name"], "{item}");
@@ -42,6 +46,7 @@ fn what_shows_no_sensitive_value_is_no_alias() {
     for query in [
         "SELECT count(DISTINCT phone) AS n, length(password) AS l FROM c",
         "SELECT phone IS NULL AS missing, dob < '2000' AS adult, iif(last_name = 'x', 'Yes', 'No') AS known FROM c",
+        "SELECT CASE WHEN dob < '2000' THEN 'adult' ELSE 'child' END AS band FROM c",
         "SELECT max(dob) - min(dob) AS spread FROM c",
         "SELECT p.name AS product, last_name, c.dob, last_name AS surname FROM c",
         "SELECT 'last_name AS who' AS label FROM last_name who",

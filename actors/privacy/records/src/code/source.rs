@@ -356,6 +356,7 @@ impl<'t> Reader<'t, '_, '_> {
         let option = key.filter(|key| key.starts_with("--") && frame.closer != b')').and_then(option_key);
         let is_before_value =
             || !matches!(self.input.text.as_bytes()[self.tokens.at..].trim_ascii_start(), [_, b'-', ..]);
+        let passes_secret = |key| calls::passes_secret(self.input, key, self.tokens.at);
         frame.clause = match frame.items {
             _ if option.is_some_and(knows) && is_before_value() => Clause::of(option),
             Items::Pair if frame.commas == 1 => {
@@ -364,6 +365,9 @@ impl<'t> Reader<'t, '_, '_> {
             Items::Tuple if frame.commas == 1 => Clause::of(key.filter(|key| knows(key))),
             Items::Login if frame.commas == 1 => Clause::of(Some("password")),
             Items::Connection if frame.commas == 2 => Clause::of(Some("password")),
+            Items::Unknown if frame.commas == 1 && frame.closer != b']' && key.is_some_and(passes_secret) => {
+                Clause::of(key)
+            }
             Items::Pairs if frame.commas % 2 == 1 => Clause::of(key),
             _ => Clause::default(),
         };

@@ -165,9 +165,10 @@ fn is_argument(rest: &str) -> bool {
 pub(super) fn quoted_setting<'t>(input: Input<'t, '_>, quote: usize) -> Option<Head<'t>> {
     let before = markup::before(input.text, input.start, quote, NAME_BYTES).strip_suffix(' ')?;
     let (command, key) = before.rsplit_once(' ')?;
-    let is_setting = ["config", "--global", "--local", "config set", "configure set"]
+    let is_setting = ["config", "--global", "--local", "config set", "configure set", "user-secrets set"]
         .iter()
         .any(|word| command.ends_with(word));
+    let key = key.trim_matches('"');
     is_setting.then(|| Head { key, start: quote - 1 - key.len(), sign: Sign::Space, value: quote })
 }
 
@@ -256,6 +257,14 @@ pub(super) fn directive<'t>(input: Input<'t, '_>) -> Option<Head<'t>> {
     }
     if let Some(community) = snmp_community(word, rest) {
         return is_argument(community).then(|| password(offset(line), offset(community)));
+    }
+    // Cisco gives the number of a password's encoding.
+    if word == "password"
+        && let Some(value) = rest.strip_prefix("7 ")
+    {
+        return value
+            .starts_with(|first: char| first.is_ascii_digit())
+            .then(|| password(offset(line), offset(value)));
     }
     if matches!(word, "user" | "username" | "enable") {
         return last_password(rest.lines().next()?)

@@ -7,6 +7,8 @@ use aesp_record_model::{Container, Input, Records};
 use super::{shape, slice::Slice, table::Cell};
 
 const FOOTER: &str = "\nName: ";
+/// A longer number may be the column's own value, such as a postcode.
+const MAX_COUNT_DIGITS: usize = 3;
 
 /// Adds the values of each series with a known name or label, but for a row that is one of the `tables`. Returns their ranges.
 pub(super) fn read<'t>(
@@ -29,13 +31,10 @@ pub(super) fn read<'t>(
         let Some(start) = entries.first().map(|entry| entry.label.content.start) else { continue };
         let has_texts = rest.ends_with("object") || rest.ends_with("str");
         let is_read = tables.binary_search_by_key(&[start, end], |table| [table.start, table.end]).is_ok();
-        if input.vocabulary.knows(name) {
-            records.open(None, Container::List, start);
-            for Entry { value, .. } in entries {
-                records.open(None, Container::Record, value.content.start);
-                value.emit(name.into(), records);
-                records.close(value.content.end());
-            }
+        if let Some(column) = counted_column(input, name, rest, &entries) {
+            add_column(column, entries.iter().map(|entry| &entry.label), start, records);
+        } else if input.vocabulary.knows(name) {
+            add_column(name, entries.iter().map(|entry| &entry.value), start, records);
         } else if !is_read
             && has_texts
             && entries.iter().any(|entry| shape::is_key(entry.label.text(), input.vocabulary))
@@ -49,6 +48,41 @@ pub(super) fn read<'t>(
         ranges.push(start..floor);
     }
     ranges
+}
+
+/// Returns the known column whose values are the labels, as from `value_counts()`. Since pandas 2 its name stands above them.
+fn counted_column<'t>(
+    input: Input<'t, '_>,
+    name: &'t str,
+    footer: &str,
+    entries: &[Entry<'t>],
+) -> Option<&'t str> {
+    let is_count = |entry: &Entry<'_>| {
+        entry.value.text().len() <= MAX_COUNT_DIGITS && entry.label.text().parse::<u64>().is_err()
+    };
+    let column = if matches!(name, "count" | "proportion") {
+        input.text[input.start..entries.first()?.label.content.start].lines().next_back()?.trim_ascii()
+    } else if footer.ends_with("int64") && entries.iter().all(is_count) {
+        name
+    } else {
+        return None;
+    };
+    input.vocabulary.knows(column).then_some(column)
+}
+
+/// Opens a list, and adds a record for each cell.
+fn add_column<'a, 't: 'a>(
+    key: &'t str,
+    cells: impl Iterator<Item = &'a Cell<'t>>,
+    start: usize,
+    records: &mut Records<'t>,
+) {
+    records.open(None, Container::List, start);
+    for cell in cells {
+        records.open(None, Container::Record, cell.content.start);
+        cell.emit(key.into(), records);
+        records.close(cell.content.end());
+    }
 }
 
 struct Entry<'t> {

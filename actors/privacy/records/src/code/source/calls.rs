@@ -1,6 +1,10 @@
 //! What the arguments of well-known functions are.
 
-use aesp_record_model::bytes::is_word_byte;
+use aesp_record_model::{
+    Input,
+    bytes::{after_spaces, is_word_byte, run_end, window},
+    words::has_digit,
+};
 
 /// What a call does with its positional arguments.
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -54,6 +58,9 @@ const HASHERS: [&str; 9] = [
     "GenerateFromPassword", "encryptPassword",
 ];
 const HASHERS_OWNERS: [&str; 5] = ["bcrypt", "BCrypt", "argon2", "pwd_context", "Hash::"];
+/// A secret without capitals is at least so long, and one with them half as long.
+const MIN_RANDOM_BYTES: usize = 16;
+const MAX_SECRET_BYTES: usize = 256;
 const MAX_PATH_BYTES: usize = 64;
 
 /// Returns the path before an opening bracket, such as `os.getenv` or `vec!`.
@@ -118,4 +125,24 @@ fn setter(name: &str, is_method: bool) -> Option<&str> {
     };
     let field = after("set").or_else(|| after("with"));
     field.or_else(|| (is_method && VERBS.into_iter().all(|verb| after(verb).is_none())).then_some(name))
+}
+
+/// Returns whether a secret's key is followed by a literal that reads as one, whatever the function: `option("password", "Kx92mmQp")`.
+pub(super) fn passes_secret(input: Input<'_, '_>, key: &str, after_comma: usize) -> bool {
+    let bytes = window(input.text.as_bytes(), after_comma, MAX_SECRET_BYTES);
+    let start = after_spaces(bytes, after_comma);
+    let Some(quote @ (b'"' | b'\'')) = bytes.get(start) else { return false };
+    let end = run_end(bytes, start + 1, |byte| byte.is_ascii_graphic() && byte != *quote);
+    let value = &input.text[start + 1..end];
+    let is_mixed = value.contains(char::is_uppercase) && value.contains(char::is_lowercase);
+    let is_long = if is_mixed {
+        2 * value.len() >= MIN_RANDOM_BYTES
+    } else {
+        value.len() >= MIN_RANDOM_BYTES && !value.contains(['_', '.'])
+    };
+    bytes.get(end) == Some(quote)
+        && is_long
+        && has_digit(value)
+        && input.vocabulary.is_secret(key)
+        && !input.vocabulary.knows(value)
 }
