@@ -17,7 +17,7 @@ const NAMES: [(Uses, &str); 18] = [
     (
         Uses::KIND,
         "type|kind|system|path|title|id|ref|document type|doc type|id type|id number type|identifier type|identification type|\
-         identity type|identity document type",
+         identity type|identity document type|contact type|contact method",
     ),
     (
         Uses::VALUE,
@@ -57,7 +57,7 @@ const PAIRS: &str = "parameter|param|attribute|attr|property|prop|field|custom f
     env|header|column|claim";
 /// The first words of values such as `old_value`.
 const VALUES: &str = "str|text|number|date|old|new|default|current|previous|display|formatted|raw|scalar|effective|user entered|\
-    rejected|invalid|attempted|input|original|before|after|from|to";
+    rejected|invalid|attempted|input|original|before|after|from|to|contact|id|identifier|doc|document";
 
 /// The number of a word is the bits of its uses.
 static TRIE: LazyLock<Trie> = LazyLock::new(|| {
@@ -70,7 +70,7 @@ static TRIE: LazyLock<Trie> = LazyLock::new(|| {
         list("name|key|label").for_each(|ending| add(&format!("{word} {ending}"), Uses::LABEL));
     }
     for word in list(PAIRS).chain(list(VALUES)) {
-        add(&format!("{word} value"), Uses::VALUE);
+        list("value|val").for_each(|ending| add(&format!("{word} {ending}"), Uses::VALUE));
     }
     trie
 });

@@ -193,6 +193,7 @@ impl Remembered {
         if matches!(finding.data_type.name.as_str(), PERSON | "LOCATION") {
             respelled.extend(values.iter().filter_map(|value| names::with_digraphs(value)));
             respelled.extend(values.iter().filter_map(|value| postal::with_other_ending(value)));
+            respelled.extend(values.iter().filter_map(|value| postal::with_attached_number(value)));
         }
         let spellings = values.into_iter().chain(respelled.iter().map(String::as_str));
         spellings.filter_map(|value| self.fingerprint(value)).collect()

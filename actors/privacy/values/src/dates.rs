@@ -110,6 +110,14 @@ impl Date {
     }
 }
 
+/// Returns whether a value is a date with a month's name and two digits of its year: `3 Apr 80`.
+pub(crate) fn has_short_year(value: &str) -> bool {
+    let mut words = value.split([' ', '-', '/']);
+    words.next().and_then(ordinal).is_some()
+        && words.next().and_then(month_named).is_some()
+        && words.next().and_then(number).is_some()
+}
+
 /// Returns the word or number before the signs that end at an offset.
 fn word_before(text: &str, at: usize) -> Option<Range<usize>> {
     let bytes = text.as_bytes();

@@ -53,6 +53,7 @@ pub fn names(text: &str) -> Vec<Range<usize>> {
         let item = without_bullet(line);
         let name = leading_person(item.trim_start_matches('*')).filter(|name| !has_stand_in(name));
         found.extend(greeted(line).map(span_of));
+        found.extend(listed_after_heading(whole).map(span_of));
         if name.is_some() && is_among(&CLOSINGS, above.trim_end_matches([',', '.'])) {
             found.extend(name.map(span_of));
         }
@@ -124,4 +125,15 @@ fn greeted(line: &str) -> Option<&str> {
         && plausible::name(addressee);
     let name = names::after_salutation(addressee).unwrap_or(addressee);
     (is_name && has_given_name(addressee)).then_some(name)
+}
+
+/// Returns the names in a line such as `Present: Ann Trew (chair), Bo Quist`.
+fn listed_after_heading(line: &str) -> impl Iterator<Item = &str> {
+    let is_heading =
+        |(label, _): &(&str, &str)| is_among(&LIST_HEADINGS, label.trim_matches(['#', '*', '-', '+', ' ']));
+    let list = line.split_once(':').filter(is_heading).map_or("", |(_, list)| list);
+    let items = list.split([',', ';']).flat_map(|item| item.split(" and "));
+    items
+        .filter_map(|item| leading_person(item.trim_matches(['*', ' ', '.', '\r'])))
+        .filter(|name| !has_stand_in(name))
 }

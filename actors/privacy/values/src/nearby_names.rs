@@ -2,7 +2,7 @@
 
 use std::ops::Range;
 
-use aesp_records::is_particle_in_name;
+use aesp_records::{is_among, is_particle_in_name};
 
 use crate::{
     everyday,
@@ -17,6 +17,12 @@ const MAX_NAME_WORDS: usize = 4;
 /// What ties a name to the address after it, and to the one before it.
 const LEADS: [&str; 7] = ["(", "[", "-", "–", "—", "](mailto:", "<br>"];
 const TRAILS: [&str; 4] = ["(", "|", "\">", "'>"];
+/// What may stand between a name and a detail of its person.
+const DETAIL_SIGNS: [char; 7] = [' ', ',', '(', ')', ':', '.', '#'];
+/// Only a person has what these words announce.
+const PERSONAL_WORDS: [&str; 8] = ["born", "dob", "d.o.b", "geb", "geboren", "mrn", "ssn", "nhs"];
+const DETAIL_WORDS: [&str; 11] =
+    ["was", "on", "at", "am", "age", "aged", "no", "number", "tel", "phone", "mobile"];
 
 /// Returns the name that labels an identifier in a list of contacts: `Ann Trew: 020 7946 0958`.
 pub fn name_as_label(text: &str, identifier: usize) -> Option<Range<usize>> {
@@ -26,6 +32,40 @@ pub fn name_as_label(text: &str, identifier: usize) -> Option<Range<usize>> {
     let start = label.len() - name.len();
     let name = name.trim_end_matches('*');
     (is_person(name) && given_names::has_given_name(name)).then_some(start..start + name.len())
+}
+
+/// Returns the full name that a sentence has right before a detail of its person: `Ann Trew (born 3 May 1980)`, `Ann Trew, 45F, MRN 48291`.
+///
+/// It needs a common given name, unless a word such as `born` follows it.
+pub fn name_before_detail(text: &str, detail: usize) -> Option<Range<usize>> {
+    let near = text.ceil_char_boundary(detail.saturating_sub(MAX_DISTANCE_BYTES));
+    let mut before = text[near..detail].trim_end_matches(DETAIL_SIGNS);
+    let mut is_personal = false;
+    while let Some((rest, word)) = before.rsplit_once([' ', '('])
+        && (is_among(&PERSONAL_WORDS, word) || is_among(&DETAIL_WORDS, word) || is_age(word))
+    {
+        is_personal |= is_among(&PERSONAL_WORDS, word);
+        before = rest.trim_end_matches(DETAIL_SIGNS);
+    }
+    let end = near + before.len();
+    // Without a space, a comma ends a cell.
+    if !text[end..detail].contains(' ') || !before.rsplit(' ').next()?.starts_with(char::is_uppercase) {
+        return None;
+    }
+    let run = runs(text, near..end).pop()?;
+    let names = Vec::from_iter(candidates(text, &run).filter(|name| name.end == end));
+    let begins_with_given_name = |name: &&Range<usize>| {
+        text[(*name).clone()].split(' ').next().is_some_and(given_names::has_given_name)
+    };
+    let name =
+        names.iter().rfind(begins_with_given_name).or(if is_personal { names.first() } else { None })?;
+    let value = &text[name.clone()];
+    (is_person(value) && !everyday::is_business_phrase(value)).then(|| name.clone())
+}
+
+/// Returns whether a word is like `45` or `45F`.
+fn is_age(word: &str) -> bool {
+    word.trim_end_matches(['F', 'M']).parse::<u8>().is_ok()
 }
 
 /// Returns the words with a name's form that begin an entry of a list, and that an address follows in their line or the next.

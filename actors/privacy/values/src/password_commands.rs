@@ -12,7 +12,7 @@ use aesp_decode::{
 use crate::{defaults, plausible};
 
 /// Parts of the programs' names, and of the options that make a program read a password.
-pub const SIGNS: [&str; 18] = [
+pub const SIGNS: [&str; 20] = [
     "passwd",
     "newusers",
     "kinit",
@@ -26,6 +26,8 @@ pub const SIGNS: [&str; 18] = [
     "sqlplus ",
     "rabbitmqctl ",
     "smbclient ",
+    "lftp ",
+    "secret set ",
     "config set ",
     "identified with ",
     "set password for ",
@@ -342,7 +344,11 @@ fn operand<'t>(before: &str, name: &str, arguments: &[Word<'t>]) -> Option<Word<
             || matches!(word.text, "-salt" | "-in" | "-m" | "-S" | "-R" | "-H") && name != "htpasswd"
             || has_letter(word.text, 'C');
     }
+    let value_of =
+        |options: &[&str]| Some(arguments.windows(2).find(|pair| options.contains(&pair[0].text))?[1]);
     match (name, &operands[..]) {
+        ("lftp", _) => login_password(value_of(&["-u"])?, ',', None),
+        ("secret", _) => value_of(&["--body", "-b", "--value"]),
         ("htpasswd", [_, password]) if has_option('b') && has_option('n') => Some(*password),
         ("htpasswd" | "mosquitto_passwd", [_, _, password]) if has_option('b') => Some(*password),
         ("passwd", [password]) if before.ends_with("openssl ") && arguments.len() > 1 => Some(*password),

@@ -91,3 +91,13 @@ pub(crate) fn asks_for_value(text: &str, lower: &str) -> bool {
 pub(crate) fn is_respelled(value: &str) -> bool {
     ["$ecret", "$ecure", "$uper", "$trong"].iter().any(|start| value.starts_with(start))
 }
+
+/// Returns whether the word after `password is:` is the password, and no verdict on it.
+pub fn is_no_verdict(word: &str) -> bool {
+    #[rustfmt::skip]
+    const VERDICTS: [&str; 16] = [
+        "valid", "invalid", "correct", "incorrect", "wrong", "weak", "medium", "good", "strong", "secure", "insecure", "optional", "missing",
+        "empty", "blank", "hidden",
+    ];
+    !is_among(&VERDICTS, word) && !word.ends_with("ed") && plausible::password(word)
+}

@@ -4,7 +4,7 @@ use std::net::Ipv4Addr;
 
 use aesp_records::{is_among, is_generated, is_particle, is_particle_in_name};
 
-use crate::{checksums::digits, masks::is_masked, names, passwords, source_code};
+use crate::{checksums::digits, dates, masks::is_masked, names, passwords, source_code};
 
 /// What stands in a field that has no value.
 #[rustfmt::skip]
@@ -171,7 +171,8 @@ pub fn postcode(value: &str) -> bool {
 
 /// For keys such as `dob`.
 pub fn date(value: &str) -> bool {
-    value.len() <= 40 && value.bytes().filter(u8::is_ascii_digit).count() >= 4 && !value.starts_with("0000")
+    let has_digits = value.bytes().filter(u8::is_ascii_digit).count() >= 4;
+    value.len() <= 40 && (has_digits || dates::has_short_year(value)) && !value.starts_with("0000")
 }
 
 /// A day, a month or a year.

@@ -65,9 +65,11 @@ static LINE_BREAK: LazyLock<Regex> = LazyLock::new(|| ascii(r"(?i:<br ?/?>)(?:\r
 /// A postcode of digits, as most countries have.
 static POSTCODE: LazyLock<Regex> =
     LazyLock::new(|| ascii(r"^(?:\d{4,6}|\d{5}-\d{3,4}|\d{2}-\d{3}|\d{3}-\d{4}|\d{4}-\d{3}|\d{3} \d{2})$"));
-/// One of Britain, Canada or the Netherlands.
+/// One of Britain, Canada, the Netherlands or Ireland.
 static LETTERED_POSTCODE: LazyLock<Regex> = LazyLock::new(|| {
-    ascii(r"^(?:[A-Z]{1,2}\d[A-Z\d]? ?\d[A-Z]{2}|[A-Z]\d[A-Z] ?\d[A-Z]\d|\d{4} ?[A-Z]{2})$")
+    ascii(
+        r"^(?:[A-Z]{1,2}\d[A-Z\d]? ?\d[A-Z]{2}|[A-Z]\d[A-Z] ?\d[A-Z]\d|\d{4} ?[A-Z]{2}|[A-Z]\d[\dW] [A-Z\d]{4})$",
+    )
 });
 
 /// Returns whether all of a value has a postcode's form, as many numbers do.
@@ -302,4 +304,11 @@ pub fn with_other_ending(street: &str) -> Option<String> {
     };
     let other = ENDINGS.iter().find_map(other)?;
     is_address(street).then(|| format!("{start} {other}"))
+}
+
+/// Returns a street without the space before its house's number: `Lindenallee14`.
+pub fn with_attached_number(street: &str) -> Option<String> {
+    let (name, number) = street.rsplit_once(' ')?;
+    let is_number = number.starts_with(|first: char| first.is_ascii_digit());
+    (is_number && is_address(street)).then(|| format!("{name}{number}"))
 }

@@ -160,7 +160,7 @@ pub(super) static ROWS: &[Row] = &[
         .examples(&["DB_PASSWORD=«hunter22»", "postgres://app:«s3cr@t»@db.example/app", "password = read_password()", "password: ${PASSWORD}", "password: must be long"]),
     PASSWORD.check(plausible::password_not_path).fields("pwd|db pwd|sql pwd|ftp pwd|smtp pwd|mail pwd|ldap pwd|user pwd|admin pwd|root pwd|login pwd")
         .examples(&["DBPWD=«Wint3r-Otter»", "Uid=sa;Pwd=«hunter22»;Db=a", "PWD=/home/ada"]),
-    PASSWORD.check(|value| plausible::password_not_count(value) || passphrases::is_hyphenated(value)).fields("pass|pw|psw")
+    PASSWORD.check(|value| plausible::password_not_count(value) || passphrases::is_hyphenated(value)).fields("pass|pw|psw|creds")
         .examples(&["DB_PSW=«Wint3r-Otter»", "pass: «maple-otter-canyon-drift»", "pass: loop-invariant-code-motion", "pass: not-yet-run", "QUEUE_PASS=«Wint3r-Otter»", "pass: 120", "inline_pass: skipped", "tests_pass: run-2"]),
     PASSWORD.check(|value| value.len() >= 8 && plausible::password(value)).fields("psk|snmp community|wifi key|wpa key|wep key").examples(&["psk=«Wint3r-Otter»", "psk: sha256"]),
     // HAProxy's page of statistics, and Kafka's schema registry.
@@ -171,6 +171,22 @@ pub(super) static ROWS: &[Row] = &[
     PASSWORD.check(plausible::pin).fields("pin").examples(&["PIN: «4921»", "reset_pin: 13", "pin: latest"]),
     PASSWORD.at("password is|--password ").alone(0.7, r#"(?i:password is:?|--password) ["']?(?<v>[^\s"']{5,}[^\s"'.,])(?<r>)"#).check(plausible::password_not_word)
         .examples(&["My password is «hunter22».", "The password is incorrect."]),
+    PASSWORD.at("password |pw is|pwd ").check(plausible::password_not_count)
+        .alone(0.7, r#"(?i:(?:password|pwd?) (?:is(?: now)?|(?:was |is |has been )?(?:changed|reset|set) to)) ["'`]?(?<v>[^\s"'`]{5,}[^\s"'`.,])(?<r>)"#)
+        .examples(&["The router's pw is «Wint3rx»", "The root password was changed to «Wint3rx» today.", "The password is set to expire"]),
+    PASSWORD.at("your password to |my password to |his password to |her password to ").check(plausible::password_not_count)
+        .alone(0.7, r#"(?i:[a-z]+ password to) ["'`]?(?<v>[^\s"'`]{5,}[^\s"'`.,])(?<r>)"#)
+        .examples(&["I reset your password to «Wint3rx».", "Use your password to unlock it."]),
+    PASSWORD.at("password is: ").alone(0.7, r"(?i:password is): +(?<v>[A-Za-z]{4,64})(?<r>\.?\r?(?:\n|$))").check(passwords::is_no_verdict)
+        .examples(&["Your password is: «tiger»\nThanks", "The password is: invalid", "Your password is: too short"]),
+    PASSWORD.at("passwort ist|passwort lautet|kennwort ist|kennwort lautet|de passe est|contraseña es|senha é|password è|wachtwoord is").check(plausible::password_not_word)
+        .alone(0.7, r#"(?i:(?:pass|kenn)wort (?:ist|lautet)|de passe est|contraseña es|senha é|password è|wachtwoord is) ?:? ["']?(?<v>[^\s"']{5,}[^\s"'.,])(?<r>)"#)
+        .examples(&["Das Passwort ist «Sommer2024».", "Le mot de passe est : «Soleil2024»", "La contraseña es «Verano2024»", "Das Passwort ist abgelaufen."]),
+    PASSWORD.at("curlopt_userpwd").alone(0.85, r#"CURLOPT_USERPWD, ["'][^\s:"']{1,64}:(?<v>[^\s"']{1,128})(?<r>["'])"#).check(plausible::login_password)
+        .examples(&["curl_setopt($ch, CURLOPT_USERPWD, 'app:«{a12}»');", "curl_setopt($ch, CURLOPT_USERPWD, \"$user:$password\");"]),
+    PASSWORD.at("crypto isakmp key |tacacs-server key |radius-server key ").check(plausible::password_not_word)
+        .alone(0.85, r"(?:crypto isakmp|(?:tacacs|radius)-server) key (?:[067] )?(?<v>\S{4,128})(?<r>)")
+        .examples(&["crypto isakmp key «Vpn2024x» address 0.0.0.0", "tacacs-server key 7 «0822455D0A16»", "crypto isakmp key keystring"]),
     PASSWORD.at("password for |password to ").check(plausible::password_not_count)
         .alone(0.7, r#"(?i:password (?:for|to) )[^:\n]{1,48}?(?::| is:?| =) +["'`]?(?<v>[^\s"'`]{5,}[^\s"'`.,])(?<r>)"#)
         .examples(&["Password for Xero: «Heron2026x»", "The password for the zip is «Hq82mmZp».", "Password for user ada: authentication failed"]),
@@ -186,7 +202,7 @@ pub(super) static ROWS: &[Row] = &[
     GENERIC.check(passwords::is_long_key).fields("third party key").examples(&["MAPS_KEY=«{h32}»", "SITE_KEY={h32}", "SORT_KEY=customer_name_and_order_date_2"]),
     GENERIC.check(plausible::random_secret).fields("secret access key|aws secret key|dd api key|dd app key|datadog api key")
         .examples(&["R2_SECRET_ACCESS_KEY=«{h64}»", "secretAccessKey: «{a31}»", "AWS_SECRET_ACCESS_KEY=YOUR_KEY"]),
-    GENERIC.check(plausible::random_secret).fields("token|auth|authorization|credential|session key").examples(&["token=«{h24}»", "token: hello", "next_page_token={h24}"]),
+    GENERIC.check(plausible::random_secret).fields("token|auth|authorization|credential|session key|github pat|gh pat|gitlab pat|devops pat").examples(&["token=«{h24}»", "token: hello", "next_page_token={h24}"]),
     GENERIC.check(plausible::seed_phrase).fields("mnemonic|mnemonic phrase|seed phrase|recovery phrase")
         .examples(&["id: 1\nmnemonic: «legal winner thank year wave sausage worth useful legal winner thank yellow»\n", "mnemonic: mov"]),
     GENERIC.check(|value| value.len() >= 8 && plausible::has_digit(value) && plausible::secret(value)).fields("recovery code|backup code")

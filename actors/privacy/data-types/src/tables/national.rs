@@ -88,5 +88,5 @@ pub(super) static ROWS: &[Row] = &[
     // Germany's number of social insurance has a letter among its groups.
     id("NATIONAL_ID", "", r"\d\d \d{6} [A-Z] \d\d ?\d").fields("national id").examples(&["SV-Nummer: «12 040571 K 013»"]),
     id("TAX_ID", "a tax number", ANY_NUMBER).check(is_long).named("tax id|tax ref|taxpayer id|tax number|tax no|tax identification")
-        .examples(&["taxId=«12-3456789»", "tax: 123456"]),
+        .weak_fields("tin").examples(&["taxId=«12-3456789»", "tax: 123456"]),
 ];

@@ -62,7 +62,7 @@ pub(super) static ROWS: &[Row] = &[
         .examples(&["caller: «07700900444»", "callee: main"]),
     // Alone it also measures acidity.
     PHONE.check(|value| plausible::phone(value) && !value.contains(char::is_alphabetic)).fields("ph").weak_fields("phn").examples(&["Ph: «4155550132»", "ph: 7.4"]),
-    PERSON.check(couples::name_or_couple).weak_fields("name|display name|first|last|middle|given|family|cn|common name|fname|fn|ln|nickname|known as|card name")
+    PERSON.check(couples::name_or_couple).weak_fields("name|display name|first|last|middle|given|family|cn|common name|fname|fn|ln|nickname|known as|aka|former name|card name")
         .fields("first name|last name|middle name|given name|christian name|family name|surname|forename|maiden name|legal name|real name|preferred name|\
             lname|name first|name last|name middle|last name prev|name on card|additional name|first nm|frst nm|last nm|lst nm|middle nm|mid nm|nachn|file as|gecos|ship name|credit card name|cc name|unstructured name")
         .examples(&["firstName: «Ada»", "customer_name='«Ada de Byron»'", "Name: «Ada Byron»\nBorn: 1815", "file_name: Report", "first_name: None"]),
@@ -104,10 +104,10 @@ pub(super) static ROWS: &[Row] = &[
         .examples(&["saved birth_date=datetime.date(«1981, 12, 24») for 7", "paid=date(1981, 12, 24)"]),
     BIRTH.check(plausible::date).fields("dob|date of birth|birth date|birthday|bday|bdate|birth dt|dt birth|birth dte|brth dt|dob date|birth date time|date birth|born|born on|gbdat|date de naiss")
         .examples(&["dateOfBirth=«19900405»", "dob: unknown"]),
-    BIRTH.check(plausible::is_date).weak_fields("birth|naissance|nacimiento|nascita|nascimento")
+    BIRTH.check(plausible::is_date).weak_fields("birth|bd|naissance|nacimiento|nascita|nascimento")
         .examples(&["phone: 555 0132\nbirth: «14/03/1981»\n", "Birth: 2024-01-15"]),
     BIRTH.check(plausible::date_part)
-        .fields("birth day|birth month|birth year|day of birth|month of birth|year of birth|dob day|dob month|dob year|birth date day|\
+        .fields("birth day|birth month|birth year|day of birth|month of birth|year of birth|yob|dob day|dob month|dob year|birth date day|\
             birth date month|birth date year|birthday day|birthday month|birthday year|geburtsmonat|geburtsjahr")
         .examples(&["birth_year=«1980»", "birth_month=0"]),
 
@@ -136,7 +136,8 @@ pub(super) static ROWS: &[Row] = &[
     row("IBAN_CODE", "", IDENTIFIER).at("?31|?38").alone(0.9, r"\?3[18](?<v>[A-Z]{2}\d\d[A-Z0-9]{11,29})(?<r>)").check(checksums::iban)
         .examples(&[":86:177?20Miete?31«DE02120300000000202051»?34997"]),
     row("US_BANK_NUMBER", "a bank account number", IDENTIFIER).shape(r"\d{6,17}").context("bank account|checking account|savings account|account number|acct")
-        .fields("bank account|bank acct|checking account|checking acct|savings account|savings acct|account number|account no|account num|acct number|acct no|acct num|account nbr|acct nbr|a c no|a c number|acc no|acc number")
+        .fields("bank account|bank acct|checking account|checking acct|savings account|savings acct|account number|account no|account num|acct number|acct no|acct num|account nbr|acct nbr|a c no|a c number|acc no|acc number|\
+            counterparty account|beneficiary account|payee account")
         .weak_fields("acct|konto|kto|compte|cuenta|conta|conto|rekening").examples(&["bank account «000123456789»", "account 123456789"]),
     // OFX on one line, whose tags don't close.
     row("US_BANK_NUMBER", "", IDENTIFIER).at("<ACCTID>").alone(0.9, r"<ACCTID>(?<v>\d{6,17})<[A-Z](?<r>)")

@@ -35,7 +35,7 @@ const ROLES: [(Role, &str); 7] = [
     (
         Role::Person,
         "billing|shipping|billing details|mailing|delivery|profile|individual|client|lead|driver|assistant|emergency|your|birth|\
-         customer party|buyer trade party|ship to trade party|customer ref|employee ref|cust|rep|representative|advisor|adviser|cdtr|dbtr|initg pty|ctct dtls|ownr|invcr|invcee",
+         customer party|buyer trade party|ship to trade party|customer ref|employee ref|cust|emp|empl|mbr|rep|representative|advisor|adviser|cdtr|dbtr|initg pty|ctct dtls|ownr|invcr|invcee",
     ),
     (
         Role::Thing,

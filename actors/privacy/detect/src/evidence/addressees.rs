@@ -3,7 +3,7 @@
 use std::ops::Range;
 
 use aesp_records::{Event, Form};
-use aesp_values::nearby_names::{name_as_label, name_of_entry, names_near};
+use aesp_values::nearby_names::{name_as_label, name_before_detail, name_of_entry, names_near};
 use ahash::AHashSet;
 
 use crate::hit::Hit;
@@ -32,4 +32,13 @@ pub(super) fn names(text: &str, events: &[Event<'_>], identifiers: &[Hit<'_>]) -
         found.extend(others);
     }
     found
+}
+
+/// Returns the names that stand right before a date of birth or a personal number.
+pub(super) fn introduced(text: &str, hits: &[Hit<'_>]) -> Vec<Range<usize>> {
+    let is_detail = |hit: &&Hit<'_>| {
+        let name = hit.data_type.name.as_str();
+        hit.start > 0 && (name == "DATE_OF_BIRTH" || (hit.data_type.identifies && name != "EMAIL_ADDRESS"))
+    };
+    hits.iter().filter(is_detail).filter_map(|hit| name_before_detail(text, hit.start)).collect()
 }

@@ -15,7 +15,7 @@ use aesp_decode::{
 use aesp_records::{Escapes, Event, Form, Vocabulary, has_identifier};
 
 use super::{
-    Evidence, contacts,
+    Evidence, addressees, contacts,
     enclosing::Enclosing,
     headless,
     maps::Map,
@@ -192,6 +192,7 @@ impl<'d> Evidence<'d> {
         let is_in_row =
             |hit: &&Hit<'_>| hit.end - hit.start < string.text.len() && headless::is_identifier(hit);
         let identifiers: Vec<_> = self.scratch.iter().filter(is_in_row).copied().collect();
+        let introduced = addressees::introduced(string.text, &self.scratch);
         let mut heads = Vec::new();
         if !events.is_empty() {
             let hits = take(&mut self.scratch);
@@ -206,7 +207,8 @@ impl<'d> Evidence<'d> {
         if has_lines || (string.text.ends_with('>') && string.text.contains("<br")) {
             self.add_letters_and_speakers(string.text, plain.as_ref());
         }
-        if has_lines || !identifiers.is_empty() {
+        if has_lines || !identifiers.is_empty() || !introduced.is_empty() {
+            self.add_found("PERSON", addressees::CONFIDENCE, introduced);
             self.read_unkeyed(string, has_lines, events, &identifiers);
         }
         if !self.scratch.is_empty() && has_lines {

@@ -97,7 +97,12 @@ impl<'d> Evidence<'d> {
         self.add_found("PERSON", BY_PLACE, named_lines::names(text).into_iter().map(written));
     }
 
-    fn add_found(&mut self, data_type: &str, confidence: f32, spans: impl IntoIterator<Item = Range<usize>>) {
+    pub(super) fn add_found(
+        &mut self,
+        data_type: &str,
+        confidence: f32,
+        spans: impl IntoIterator<Item = Range<usize>>,
+    ) {
         for span in spans {
             let hit = self.hit_of(data_type, confidence, span);
             self.scratch.extend(hit);

@@ -411,9 +411,12 @@ impl<'d> Evidence<'d> {
 fn is_word_under_pass(key: &str, value: &Leaf<'_>) -> bool {
     is_among(&["pass", "pw"], key)
         && value.form() == Form::Data
-        && value.text.len() >= "secret".len()
+        && value.text.len() >= "admin".len()
         && value.text.bytes().all(|byte| byte.is_ascii_alphabetic())
-        && !is_among(&["passed", "failed", "skipped", "pending"], value.text)
+        && !is_among(
+            &["passed", "failed", "skipped", "pending", "error", "false", "first", "final"],
+            value.text,
+        )
         && plausible::password(value.text)
 }
 

@@ -16,9 +16,9 @@ use crate::Place;
 const TYPE_MEMBERS: [&str; 7] = ["", "text", "name", "display", "label", "code", "coding"];
 /// Without separators.
 #[rustfmt::skip]
-const NUMBER_MEMBERS: [&str; 12] = [
+const NUMBER_MEMBERS: [&str; 16] = [
     "number", "no", "num", "nr", "identifier", "uniqueidentifier", "documentnumber", "documentno", "docnumber", "idnumber", "identitynumber",
-    "identificationnumber",
+    "identificationnumber", "docno", "docnum", "idno", "idnum",
 ];
 const NUMBER_BYTES: RangeInclusive<usize> = 5..=24;
 const MIN_DIGITS: usize = 3;

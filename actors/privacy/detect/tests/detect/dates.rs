@@ -41,3 +41,20 @@ fn other_days_and_numbers_pass() {
 fn a_date_of_birth_is_found_in_words_in_its_own_document() {
     check_texts(&["dob: «DATE_OF_BIRTH 1980-04-03»\n\nThe letter says «DATE_OF_BIRTH 3 April 1980».\n"]);
 }
+
+#[test]
+fn a_name_before_a_date_of_birth_or_a_personal_number_is_masked() {
+    check_texts(&[
+        "Customer «PERSON Marit Oldenkamp» (DOB «DATE_OF_BIRTH 03/04/1980», gold) called.",
+        "«PERSON Zuzu Fenwick» was born on «DATE_OF_BIRTH 3 April 1980».",
+        "Patient «PERSON Mary Ann Reyes», 45F, MRN «MEDICAL_RECORD_NUMBER 00482913», came in.",
+        "Ring «PERSON Jorge Reyes» on «PHONE_NUMBER +44 20 7946 0958».",
+        "Ring Customer Support on «PHONE_NUMBER +44 20 7946 0958».",
+        "Ring Victoria Station on «PHONE_NUMBER +44 20 7946 0958».",
+    ]);
+}
+
+#[test]
+fn a_date_of_birth_may_have_a_day_of_one_digit_and_a_year_of_two() {
+    check_texts(&["id,born\n1,«DATE_OF_BIRTH 3 Apr 80»\n2,«DATE_OF_BIRTH 4-May-81»\n"]);
+}

@@ -83,3 +83,24 @@ fn a_controls_type_says_nothing_of_another_control() {
         r#"<label for="n">Surname</label><input id="n" value="«PERSON Oldenkamp»"><input type="password" value="«PASSWORD Otter-77»">"#,
     ]);
 }
+
+#[test]
+fn a_column_of_types_names_the_value_beside_it() {
+    check_texts(&[
+        "customer_id,contact_type,contact_value\n1,mobile,«PHONE_NUMBER 5552013344»\n1,address,«LOCATION 9 Ash Road»\n2,customer,Gold Plan\n",
+        "id;type;value\n1;address;«LOCATION 9 Ash Road»\n",
+        "id,id_type,id_value\n1,SSN,«US_SSN 536904399»\n2,order,536904398\n",
+        "room,doc_type,doc_no\n1,passport,«PASSPORT_NUMBER X1234567»\n2,invoice,X1234568\n",
+        "config_key,config_val\ndb_password,«PASSWORD Wint3rz»\ndb_host,db1\n",
+    ]);
+}
+
+#[test]
+fn the_short_headings_of_payrolls_and_statements_are_read() {
+    check_texts(&[
+        "emp_nm,dob,tin\n\"«PERSON FENWICK, YOLO»\",«DATE_OF_BIRTH 1980-04-03»,«TAX_ID 536904399»\n",
+        "Bib,YOB\n12,«DATE_OF_BIRTH 1980»\n",
+        "Date,Counterparty Account\n2026-01-02,«US_BANK_NUMBER 12345678»\n",
+        "user,pass\nann,«PASSWORD tiger»\n",
+    ]);
+}

@@ -58,3 +58,11 @@ fn a_caller_is_a_name_or_a_number() {
         "caller: «PHONE_NUMBER 07700900444»",
     ]);
 }
+
+#[test]
+fn those_present_are_found_in_one_line() {
+    check_texts(&[
+        "# Minutes\n**Present:** «PERSON Yolo Fenwick», «PERSON Ngozi Quist» (chair) and «PERSON Zuzu Trew»\nAbsent: none\n",
+        "# Tools\npresent: true\nabsent: Visual Studio Code is missing\n",
+    ]);
+}

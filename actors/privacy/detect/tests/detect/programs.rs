@@ -1,6 +1,6 @@
 //! The same values, as different programs print and export them.
 
-use crate::{files::check, marked::check_texts};
+use crate::{details::after, files::check, marked::check_texts};
 
 #[test]
 fn keywords_are_read_in_any_case() {
@@ -338,4 +338,32 @@ fn the_values_that_pandas_counts_are_its_columns() {
         "«PERSON Oldenkamp»     12\n«PERSON Hollerbach»     7\nName: last_name, dtype: int64\n",
         "(999, 3)\nplan\nGold      12\nSilver     7\nName: count, dtype: int64\n",
     ]);
+}
+
+#[test]
+fn the_key_that_signs_and_a_networks_password_are_found_by_their_position() {
+    check_texts(&[
+        "const token = jwt.sign({ id: user.id }, '«SECRET Kx92mmQp7z»', { expiresIn: '1h' });\n",
+        "import jwt\nclaims = jwt.decode(token, \"«SECRET Kx92mmQp7z»\", algorithms=[\"HS256\"])\n",
+        "import jwt\ntoken = jwt.encode(claims, key, \"HS256\")\n",
+        "const mac = crypto.createHmac('sha256', '«SECRET Kx92mmQp7z»');\n",
+        "#include <WiFi.h>\nvoid setup() {\n  WiFi.begin(\"HomeNet\", \"«PASSWORD Sommer2024»\");\n}\n",
+    ]);
+}
+
+#[test]
+fn commands_for_archives_transfers_and_stores_of_secrets_are_read() {
+    check_texts(&[
+        "7z a -p«PASSWORD Zip2024pw» backup.7z data",
+        "lftp -u deploy,«PASSWORD Ftp2024pw» files.example",
+        "gh secret set DEPLOY --body \"«PASSWORD Kx92mmQp7z»\"",
+        "gh secret set DEPLOY --body \"$DEPLOY\"",
+        "az keyvault secret set --vault-name shop --name db --value «PASSWORD Kx92mmQp7z»",
+    ]);
+}
+
+#[test]
+fn a_hidden_street_and_postcode_are_found_without_their_space() {
+    let later = after("street,postcode\nLindenallee 14,D02 X285\n");
+    assert_eq!(later("Go to Lindenallee14 or D02X285."), "Go to [LOCATION] or [LOCATION].");
 }

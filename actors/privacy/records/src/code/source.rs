@@ -97,6 +97,8 @@ enum Items {
     Login,
     /// A database, a user and her password.
     Connection,
+    /// A message and the key that signs it.
+    Signature,
     /// Keys and values in turns.
     Pairs,
     /// The key of a subscript.
@@ -131,7 +133,7 @@ impl Frame<'_> {
 
     /// Returns whether its values belong to a container of their own.
     fn is_container(&self) -> bool {
-        matches!(self.items, Items::Unknown | Items::Values | Items::Connection)
+        matches!(self.items, Items::Unknown | Items::Values | Items::Connection | Items::Signature)
     }
 }
 
@@ -365,6 +367,7 @@ impl<'t> Reader<'t, '_, '_> {
             Items::Tuple if frame.commas == 1 => Clause::of(key.filter(|key| knows(key))),
             Items::Login if frame.commas == 1 => Clause::of(Some("password")),
             Items::Connection if frame.commas == 2 => Clause::of(Some("password")),
+            Items::Signature if frame.commas == 1 => Clause::of(Some("secret")),
             Items::Unknown if frame.commas == 1 && frame.closer != b']' && key.is_some_and(passes_secret) => {
                 Clause::of(key)
             }

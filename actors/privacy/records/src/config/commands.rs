@@ -15,16 +15,10 @@ const NAME_BYTES: usize = 48;
 const SETTERS: [&str; 9] =
     ["ENV", "setx", "setenv", "SetEnv", "fastcgi_param", "uwsgi_param", "proxy_set_header", "grpc_set_header", "header_up"];
 /// Programs that take a password right after `-p`. With a space they ask for it.
-const MYSQL: [&str; 9] = [
-    "mysql",
-    "mysqlcheck",
-    "mysqlshow",
-    "mysqldump",
-    "mysqladmin",
-    "mysqlimport",
-    "mysqlsh",
-    "mariadb",
-    "mariadb-dump",
+#[rustfmt::skip]
+const ATTACHED: [&str; 14] = [
+    "mysql", "mysqlcheck", "mysqlshow", "mysqldump", "mysqladmin", "mysqlimport", "mysqlsh", "mariadb", "mariadb-dump", "7z", "7za", "7zz",
+    "rar", "unrar",
 ];
 
 /// Returns the programs and subcommands whose short option takes a password.
@@ -81,7 +75,7 @@ pub(super) fn option<'t>(input: Input<'t, '_>, hyphen: usize) -> Option<Head<'t>
     match rest.as_bytes() {
         [_, b'u', ..] if let Some(head) = user_and_password(text, hyphen, hyphen + 2) => Some(head),
         _ if rest.starts_with("--user ") => user_and_password(text, hyphen, hyphen + 6),
-        [_, b'p', next, ..] if *next > b' ' && runs(text, hyphen, &MYSQL) => {
+        [_, b'p', next, ..] if *next > b' ' && runs(text, hyphen, &ATTACHED) => {
             let is_port =
                 first_word(&rest[2..]).split_once(':').is_some_and(|(port, _)| port.parse::<u16>().is_ok());
             (!is_port).then(|| password(hyphen, hyphen + 2))

@@ -193,6 +193,12 @@ pub(super) fn is_key_heading(heading: &str) -> bool {
     )
 }
 
+/// Returns whether a heading says that its cells are the kinds of the values beside them.
+pub(super) fn is_type_heading(heading: &str) -> bool {
+    heading.ends_with("Type")
+        || heading.rsplit([' ', '_']).next().is_some_and(|last| is_among(&["type", "kind"], last))
+}
+
 /// Returns whether two words are usually one heading, as `Full Name` is.
 #[rustfmt::skip]
 pub(super) fn is_compound_heading(word: &str, next: &str) -> bool {

@@ -258,10 +258,11 @@ impl<'t> Table<'t> {
                 return true;
             }
         }
-        let has_pairs = self.width() > 2
-            && self.keys.iter().any(|key| shape::is_key_heading(key))
-            && self.keys.iter().any(|key| shape::is_value_heading(key));
-        if !(self.is_drawn || has_pairs || known.contains(&true) || self.lists_names(vocabulary)) {
+        if !(self.is_drawn
+            || known.contains(&true)
+            || self.has_pairs(vocabulary)
+            || self.lists_names(vocabulary))
+        {
             return false;
         }
         let span = self.span();
@@ -271,5 +272,22 @@ impl<'t> Table<'t> {
         }
         records.close(span.end);
         true
+    }
+
+    /// Returns whether one column has the keys of another: `id,field,value`, or `contact_type` with a cell such as `mobile`.
+    fn has_pairs(&self, vocabulary: &dyn Vocabulary) -> bool {
+        let has_field = |column: usize| {
+            let mut cells = self.rows.iter().filter_map(|row| row.cells.get(column));
+            cells.any(|cell| vocabulary.is_field(cell.text()))
+        };
+        let has_names = self.width() > 2
+            && self.keys.iter().any(|key| shape::is_key_heading(key))
+            && self.keys.iter().any(|key| shape::is_value_heading(key));
+        has_names
+            || self
+                .keys
+                .iter()
+                .enumerate()
+                .any(|(column, key)| shape::is_type_heading(key) && has_field(column))
     }
 }

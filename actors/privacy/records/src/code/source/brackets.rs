@@ -124,6 +124,7 @@ impl<'t> Reader<'t, '_, '_> {
             Call::Pairs => Frame { items: Items::Pair, ..frame },
             Call::LogsIn => Frame { items: Items::Login, ..frame },
             Call::Connects => Frame { items: Items::Connection, ..frame },
+            Call::Signs => Frame { items: Items::Signature, ..frame },
             Call::Hashes => Frame { clause: Clause::of(Some("password")), ..frame },
             Call::Maps => Frame { items: Items::Pairs, ..frame },
             Call::Sets(_) | Call::Lists | Call::Unknown => frame,

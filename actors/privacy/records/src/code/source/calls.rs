@@ -29,6 +29,8 @@ pub(super) enum Call<'t> {
     LogsIn,
     /// It takes a database, a user and her password: `new PDO(dsn, "app", "x")`.
     Connects,
+    /// Its second argument is a key: `jwt.sign(claims, "x", options)`.
+    Signs,
     /// Its first argument is a password, as in a program that seeds a database: `bcrypt.hash("x", 10)`.
     Hashes,
     Unknown,
@@ -106,6 +108,9 @@ pub(super) fn call(path: &str) -> Call<'_> {
             Call::Connects
         }
         "connect" if is_owned_by(&["DBI", "mysql", "MySQL", "pymssql"]) => Call::Connects,
+        "begin" | "softAP" if owner == "WiFi." => Call::LogsIn,
+        "sign" | "verify" | "encode" | "decode" if is_owned_by(&["jwt.", "JWT.", "JWT::"]) => Call::Signs,
+        "createHmac" => Call::Signs,
         _ if LOGINS.contains(&name) => Call::LogsIn,
         _ if PAIR_SETTERS.contains(&name) => Call::Pairs,
         // An assertion of TAP and AVA, whose argument is a message.
