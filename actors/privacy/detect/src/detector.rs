@@ -22,7 +22,7 @@ use crate::{
     evidence::{Evidence, Running},
     literals::Literals,
     locate::{Known, Locate},
-    rejected_inputs,
+    messages, rejected_inputs,
     tenant::Tenant,
     text::Scan,
 };
@@ -37,6 +37,8 @@ pub(crate) enum Trigger {
     Command,
     /// It stands before the input that a validator has rejected.
     RejectedInput,
+    /// A part of a message that names a field and its value.
+    Message,
 }
 
 /// The built-in types, which all detectors share.
@@ -94,6 +96,8 @@ impl Builtin {
         triggers.extend(defaults::OPENERS.map(|_| Trigger::Reference));
         literals.extend(password_commands::SIGNS);
         triggers.extend(password_commands::SIGNS.map(|_| Trigger::Command));
+        literals.extend(messages::SIGNS);
+        triggers.extend(messages::SIGNS.map(|_| Trigger::Message));
         literals.push(rejected_inputs::SIGN);
         triggers.push(Trigger::RejectedInput);
         tables::add_words(&mut keys);

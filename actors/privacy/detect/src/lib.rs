@@ -36,6 +36,7 @@ mod locate;
 mod logins;
 mod lookalikes;
 mod margins;
+mod messages;
 mod one_person;
 mod one_record;
 mod parts;

@@ -137,6 +137,7 @@ impl<'d, 't> Scan<'d, 't> {
                 Trigger::Reference => self.reference(start),
                 Trigger::Command if start >= no_command => no_command = self.password_command(start),
                 Trigger::Command => {}
+                Trigger::Message => self.message(start..end),
                 Trigger::RejectedInput => self.rejected_input(end),
                 Trigger::Prefix(rule) => {
                     let may_begin =

@@ -192,6 +192,8 @@ impl<'d> Evidence<'d> {
         let is_in_row =
             |hit: &&Hit<'_>| hit.end - hit.start < string.text.len() && headless::is_identifier(hit);
         let identifiers: Vec<_> = self.scratch.iter().filter(is_in_row).copied().collect();
+        let is_headed = |hit: &&Hit<'_>| is_in_row(hit) || hit.data_type.name == "DATE_OF_BIRTH";
+        let details: Vec<_> = self.scratch.iter().filter(is_headed).copied().collect();
         let introduced = addressees::introduced(string.text, &self.scratch);
         let mut heads = Vec::new();
         if !events.is_empty() {
@@ -199,7 +201,7 @@ impl<'d> Evidence<'d> {
             self.patterns = Patterns { states: vec![State::Free; hits.len()], hits };
             let first_part = self.parts.len();
             self.judge_events(scope, events, string)?;
-            heads = self.add_titles(string, &identifiers, first_part);
+            heads = self.add_titles(string, &details, first_part);
             sections::join(&mut self.parts[first_part..], &mut sections::of_bullets(string, &identifiers));
             self.scratch.extend(take(&mut self.patterns).into_rest());
         }

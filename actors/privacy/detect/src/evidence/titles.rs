@@ -33,9 +33,10 @@ const SUBHEADINGS: [&str; 10] = [
 
 /// The parts of a form have these in their headings.
 #[rustfmt::skip]
-const FORM_WORDS: [&str; 24] = [
+const FORM_WORDS: [&str; 28] = [
     "contact", "contacts", "details", "info", "information", "data", "daten", "address", "profile", "record", "applicant", "holder", "customer",
-    "patient", "employee", "member", "person", "to", "form", "application", "registration", "email", "phone", "number",
+    "patient", "employee", "member", "person", "to", "form", "application", "registration", "email", "phone", "number", "life", "years",
+    "history", "background",
 ];
 
 /// How a title is set off. Only those of one style confirm each other.
@@ -76,9 +77,10 @@ impl Title {
         let value = &text[name.clone()];
         let address = &text[identifier.start..identifier.end];
         let is_set_off = style == Style::Heading || (style == Style::Item && !is_form_heading(value));
+        let is_born = || !is_form_heading(value) && has_birth_date(&text[name.end..]);
         let is_confirmed = given_names::has_given_name(value)
             || given_names::spells(address, value)
-            || (is_set_off && (has_part_of(value, address) || has_birth_date(&text[name.end..])));
+            || (is_set_off && (has_part_of(value, address) || is_born()));
         let addresses = usize::from(identifier.data_type.name == "EMAIL_ADDRESS");
         Self { name, style, first_label, is_confirmed, last_identifier: identifier.start, addresses }
     }

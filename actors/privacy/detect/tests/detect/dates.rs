@@ -58,3 +58,11 @@ fn a_name_before_a_date_of_birth_or_a_personal_number_is_masked() {
 fn a_date_of_birth_may_have_a_day_of_one_digit_and_a_year_of_two() {
     check_texts(&["id,born\n1,«DATE_OF_BIRTH 3 Apr 80»\n2,«DATE_OF_BIRTH 4-May-81»\n"]);
 }
+
+#[test]
+fn a_heading_above_only_a_date_of_birth_is_a_name() {
+    check_texts(&[
+        "# «PERSON Yolo Fenwick»\n\n- Born: «DATE_OF_BIRTH 3 April 1980»\n",
+        "## Early Life\n\nBorn: «DATE_OF_BIRTH 3 April 1980»\n",
+    ]);
+}

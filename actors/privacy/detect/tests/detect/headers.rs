@@ -91,6 +91,9 @@ fn a_column_of_types_names_the_value_beside_it() {
         "id;type;value\n1;address;«LOCATION 9 Ash Road»\n",
         "id,id_type,id_value\n1,SSN,«US_SSN 536904399»\n2,order,536904398\n",
         "room,doc_type,doc_no\n1,passport,«PASSPORT_NUMBER X1234567»\n2,invoice,X1234568\n",
+        "field,value_text,value_num\nlast_name,«PERSON Fenwick»,\nssn,,«US_SSN 536904399»\n",
+        "[{'field': 'last_name', 'expected': '«PERSON Quist»', 'actual': '«PERSON Qvist»'}]",
+        "[{'field': 'password', 'expected': 'at least 8 characters', 'actual': 'undefined'}]",
         "config_key,config_val\ndb_password,«PASSWORD Wint3rz»\ndb_host,db1\n",
     ]);
 }
@@ -99,6 +102,7 @@ fn a_column_of_types_names_the_value_beside_it() {
 fn the_short_headings_of_payrolls_and_statements_are_read() {
     check_texts(&[
         "emp_nm,dob,tin\n\"«PERSON FENWICK, YOLO»\",«DATE_OF_BIRTH 1980-04-03»,«TAX_ID 536904399»\n",
+        "NI: «UK_NINO AB 12 34 56 C»\n",
         "Bib,YOB\n12,«DATE_OF_BIRTH 1980»\n",
         "Date,Counterparty Account\n2026-01-02,«US_BANK_NUMBER 12345678»\n",
         "user,pass\nann,«PASSWORD tiger»\n",

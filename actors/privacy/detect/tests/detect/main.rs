@@ -46,6 +46,7 @@ mod mail_parts;
 mod maps;
 mod margins;
 mod marked;
+mod messages;
 mod named_columns;
 mod named_lines;
 mod observations;
