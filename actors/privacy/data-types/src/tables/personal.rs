@@ -139,6 +139,9 @@ pub(super) static ROWS: &[Row] = &[
         .fields("bank account|bank acct|checking account|checking acct|savings account|savings acct|account number|account no|account num|acct number|acct no|acct num|account nbr|acct nbr|a c no|a c number|acc no|acc number|\
             counterparty account|beneficiary account|payee account")
         .weak_fields("acct|konto|kto|compte|cuenta|conta|conto|rekening").examples(&["bank account «000123456789»", "account 123456789"]),
+    // A British account after its sort code.
+    row("US_BANK_NUMBER", "", IDENTIFIER).shape(r"\d\d-\d\d-\d\d[ ,/]{1,3}\d{8}").context("bank|account|sort code")
+        .examples(&["Bank: «20-00-00 12345678»", "Sort code / account: «20-00-00 / 12345678»", "built 27-01-02 12345678"]),
     // OFX on one line, whose tags don't close.
     row("US_BANK_NUMBER", "", IDENTIFIER).at("<ACCTID>").alone(0.9, r"<ACCTID>(?<v>\d{6,17})<[A-Z](?<r>)")
         .examples(&["<BANKACCTFROM><ACCTID>«884512009»<ACCTTYPE>CHECKING"]),

@@ -94,6 +94,7 @@ fn a_column_of_types_names_the_value_beside_it() {
         "field,value_text,value_num\nlast_name,«PERSON Fenwick»,\nssn,,«US_SSN 536904399»\n",
         "[{'field': 'last_name', 'expected': '«PERSON Quist»', 'actual': '«PERSON Qvist»'}]",
         "[{'field': 'password', 'expected': 'at least 8 characters', 'actual': 'undefined'}]",
+        "<person><identifier kind=\"passport\">«PASSPORT_NUMBER X1234567»</identifier></person>",
         "config_key,config_val\ndb_password,«PASSWORD Wint3rz»\ndb_host,db1\n",
     ]);
 }

@@ -17,7 +17,7 @@ const MAX_DEPTH: usize = 48;
 /// The attributes and children that name the value beside them.
 const NAMES: [&str; 3] = ["name", "key", "label"];
 /// The attributes that may name their element's value.
-const LABELS: [&str; 11] = [
+const LABELS: [&str; 12] = [
     "FriendlyName",
     "name",
     "key",
@@ -29,6 +29,7 @@ const LABELS: [&str; 11] = [
     "N",
     "itemprop",
     "type",
+    "kind",
 ];
 /// The attributes of HTML's elements that may name a value.
 const HTML_LABELS: [&str; 3] = ["itemprop", "name", "property"];
