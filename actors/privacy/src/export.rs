@@ -56,7 +56,7 @@ const LEFT_OUT: [(&str, &str); 12] = [
     ),
     ("calls that weren't scanned", "the Host doesn't know whom they concerned"),
     (
-        "recipients of records that aren't linked to the subject, of results about more than 10,000 identifiers, and of calls before release 0.3.0",
+        "recipients of records that aren't linked to the subject, and of calls before release 0.3.0",
         "the Host has no record of them for each subject",
     ),
     ("the tools' own data", "the Host doesn't hold them"),

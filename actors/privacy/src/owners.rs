@@ -158,7 +158,7 @@ impl Owners {
         self.named_earlier = earlier::by_name(findings, earlier);
     }
 
-    /// Gives a value that is nobody's to the person whose name its record has. If the record has her postal address too,
+    /// Gives a value that is nobody's to the person whose name its record has. If a second value confirms that,
     /// she also becomes an owner of its other values, except the identifiers.
     pub(crate) fn or_named_earlier(&self, finding: &Finding, mut ownership: Ownership) -> Ownership {
         let Some(named) = self.named_earlier.get(&finding.record) else { return ownership };
@@ -168,7 +168,7 @@ impl Owners {
         if ownership == Ownership::default() {
             return named.ownership.clone();
         }
-        if named.has_postal_address && !finding.data_type.identifies {
+        if named.is_confirmed && !finding.data_type.identifies {
             named.ownership.owners.iter().for_each(|owner| ownership.add_owner(*owner));
         }
         ownership

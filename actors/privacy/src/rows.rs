@@ -152,9 +152,6 @@ impl DataRows {
             return;
         }
         let all = std::mem::take(&mut data.received);
-        if data.subjects.len() > MAX_OUTCOME_SUBJECTS {
-            return;
-        }
         let agent = event.principal.unwrap_or(data.scope.account);
         for received in all {
             let (key, row) = recipients::row(data, agent, received, now);

@@ -22,7 +22,7 @@ const OTHER_SPELLING: &str = "The Host also has data under this number's other s
 const REPEATED: &str = "The subject was erased before, so this erasure can't count all that is still reversible. Keep the earlier certificate with this one, \
      and erase the person's other identifiers too.";
 const NO_RECIPIENTS: &str = "The export names no recipients, although a session had the subject's data. An erasure destroys them, \
-     also if a hold keeps values, and a result about more than 10,000 identifiers records none. Look up the sessions of the export's values: aesp audit search --session ID";
+     also if a hold keeps values. Look up the sessions of the export's values: aesp audit search --session ID";
 const REVIEW: &str = "Review needs_review before you pass the export on. It has what is linked to this person but may be somebody else's: remove what is.";
 
 /// Returns a warning if a subject is named in a way that misses data: by a person's name, or by one form of a phone number.
@@ -129,7 +129,7 @@ fn unlinked_warning(entries: &[&Value]) -> Option<String> {
 fn reversible_warning(entry: &Value) -> String {
     let why = match entry["reason"].as_str() {
         Some("other_record") => {
-            "also in a record without this identifier; if that is the subject's too, erase by the identifier that it has"
+            "also in a record without this identifier; if that is the subject's too, look its identifier up in the tool's own data, and erase by that"
         }
         Some("legal_hold") => "kept by a legal hold on somebody else (aesp audit hold list)",
         Some("other_identifier") => {

@@ -24,7 +24,7 @@ const NAMES: [(Uses, &str); 18] = [
         "value|values|val|v|answer|answers|answer text|response text|from string|to string|value string|value date|value text|\
          value str|value num|value number|value int|attribute text|attribute date|field data",
     ),
-    (Uses::TEXT, "text|content|input|response|expected|actual"),
+    (Uses::TEXT, "text|content|input|response|expected|actual|data"),
     (
         Uses::VALUE.and(Uses::TYPED),
         "string value|integer value|int value|long value|timestamp value|varchar value|plain text|number long|number int",

@@ -342,7 +342,7 @@ impl<'d> Visitor for Finder<'d, '_> {
         };
         scope.is_asked = uses.has(NAMING)
             || member.name() == "text"
-            || position.is_some_and(|position| lists::asks(position, outer.may_be_headings()));
+            || position.is_some_and(|position| outer.items.asks(position, outer.may_be_headings()));
         scope.has_names = uses.has(Uses::NAMES) || outer.uses.has(Uses::NAMES);
         scope.is_printed = outer.is_text && member.shape == Shape::List && member.name().is_empty();
         scope.has_columns = self.lists_columns && member.name() == "values";

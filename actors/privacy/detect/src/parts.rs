@@ -8,6 +8,8 @@ mod relations;
 
 use std::{cmp::Reverse, collections::BTreeMap, ops::Range};
 
+use aesp_values::names;
+
 pub(crate) use self::relations::Relation;
 use crate::{Finding, REMEMBERED, REPEATED, TOKEN};
 
@@ -111,14 +113,19 @@ fn is_form_of(name: &str, fuller: &str) -> bool {
         return true;
     }
     let words = |name: &str| {
-        Vec::from_iter(name.split([' ', ',', '.']).filter(|word| !word.is_empty()).map(str::to_lowercase))
+        let words = name.split([' ', ',', '.']).filter(|word| !word.is_empty() && !names::is_title(word));
+        Vec::from_iter(words.map(|word| names::with_digraphs(word).as_deref().unwrap_or(word).to_lowercase()))
     };
     let own = words(name);
     let known = words(fuller);
-    let is_initial =
-        |word: &str| word.chars().count() == 1 && known.iter().any(|other| other.starts_with(word));
+    let is_initial = |word: &str| word.chars().count() == 1;
+    let is_known = |word: &String| {
+        known.contains(word) || (is_initial(word) && known.iter().any(|other| other.starts_with(word)))
+    };
+    // The fuller name may lack a middle name.
+    let has_both_names = own.iter().filter(|word| is_known(word)).count() > 1;
     own.iter().any(|word| known.contains(word))
-        && own.iter().all(|word| known.contains(word) || is_initial(word))
+        && own.iter().all(|word| is_known(word) || (has_both_names && is_initial(word)))
 }
 
 /// A part that has findings.

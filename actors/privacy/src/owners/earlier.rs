@@ -1,4 +1,4 @@
-//! Links a record without a mail address to the person who had its full name in an earlier result. Pure.
+//! Links a record without a mail address to the person who had its full name, or its number and date of birth, in an earlier result. Pure.
 
 use std::collections::HashMap;
 
@@ -18,11 +18,11 @@ pub(crate) trait Earlier {
     fn owners_of_parts(&self, finding: &Finding) -> Option<Ownership>;
 }
 
-/// The person whose name a record has.
+/// The person whom a record names.
 pub(super) struct Named {
     pub(super) ownership: Ownership,
-    /// Whether the record has her postal address too. Its identifier may then be anybody's, as a shop's IBAN on her invoice is.
-    pub(super) has_postal_address: bool,
+    /// Whether the record has her postal address or date of birth too. Its identifier may then be anybody's, as a shop's IBAN on her invoice is.
+    pub(super) is_confirmed: bool,
 }
 
 #[derive(Default)]
@@ -30,19 +30,24 @@ struct Record<'a> {
     /// The parts of its name, in order.
     name: Vec<&'a Finding>,
     places: Vec<&'a str>,
-    has_identifier: bool,
+    birth_date: Option<&'a str>,
+    /// The first one.
+    identifier: Option<&'a str>,
     has_mail_address: bool,
 }
 
 impl<'a> Record<'a> {
     fn add(&mut self, finding: &'a Finding) {
-        self.has_identifier |= finding.data_type.identifies;
+        if finding.data_type.identifies {
+            self.identifier.get_or_insert(&finding.value);
+        }
         self.has_mail_address |= is_address(finding);
         match finding.data_type.name.as_str() {
             // A name without a key may be a mere mention.
             "PERSON" if finding.rule != REMEMBERED && self.name.len() <= NAME_PARTS => {
                 self.name.push(finding)
             }
+            "DATE_OF_BIRTH" => self.birth_date = Some(&finding.value),
             "LOCATION" => {
                 let lines = finding.value.split([',', '\n']).map(str::trim);
                 let places = std::iter::once(finding.value.as_str())
@@ -54,7 +59,7 @@ impl<'a> Record<'a> {
         }
     }
 
-    fn named(self, earlier: &impl Earlier) -> Option<Named> {
+    fn named(&self, earlier: &impl Earlier) -> Option<Named> {
         let mut parts = Vec::from_iter(self.name.iter().map(|part| part.value.as_str()));
         let name = parts.join(" ");
         if self.has_mail_address || parts.len() > NAME_PARTS || !name.contains(' ') {
@@ -65,8 +70,19 @@ impl<'a> Record<'a> {
         let ownership =
             earlier.owners_of(&name).or_else(|| earlier.owners_of(&parts.join(" "))).or_else(joined)?;
         let is_hers = |place: Ownership| place.owners.iter().any(|owner| ownership.owners.contains(owner));
-        let has_postal_address = self.places.iter().filter_map(|place| earlier.owners_of(place)).any(is_hers);
-        (has_postal_address || !self.has_identifier).then_some(Named { ownership, has_postal_address })
+        let is_confirmed = self.places.iter().filter_map(|place| earlier.owners_of(place)).any(is_hers);
+        (is_confirmed || self.identifier.is_none()).then_some(Named { ownership, is_confirmed })
+    }
+
+    /// A household shares its phone number, but not a date of birth.
+    fn with_her_number(&self, earlier: &impl Earlier) -> Option<Named> {
+        if self.has_mail_address {
+            return None;
+        }
+        let mut ownership = earlier.owners_of(self.birth_date?)?;
+        let number = earlier.owners_of(self.identifier?)?;
+        ownership.owners.retain(|owner| number.owners.contains(owner));
+        (!ownership.owners.is_empty()).then_some(Named { ownership, is_confirmed: true })
     }
 }
 
@@ -76,5 +92,6 @@ pub(super) fn by_name(findings: &[Finding], earlier: &impl Earlier) -> HashMap<u
     for finding in findings.iter().filter(|finding| !finding.is_third_party) {
         records.entry(finding.record).or_default().add(finding);
     }
-    records.into_iter().filter_map(|(number, record)| Some((number, record.named(earlier)?))).collect()
+    let person = |record: &Record<'_>| record.named(earlier).or_else(|| record.with_her_number(earlier));
+    records.iter().filter_map(|(number, record)| Some((*number, person(record)?))).collect()
 }

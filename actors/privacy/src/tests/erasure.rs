@@ -201,6 +201,27 @@ async fn recipients_have_their_first_and_last_day() {
 }
 
 #[tokio::test]
+async fn a_result_too_large_for_repeats_records_its_recipients() {
+    let fixture = Fixture::new().await;
+    let people =
+        Vec::from_iter((0..10_001).map(|number| json!({ "email": format!("u{number}@example.org") })));
+    let mut data = fixture.call(SESSION).await;
+    masked(&mut data, &json!(people), None, Action::Redact);
+    let event = Event::new(
+        &Entropy::from_seed(1),
+        TENANT,
+        EventType::ToolInvocation,
+        "tool.invoke",
+        Outcome::Success,
+    );
+    fixture.privacy.keep(&mut data, &event, true).await.unwrap();
+    let now = fixture.clock.now();
+    let one = fixture.subject("u77@example.org").await;
+    let found = fixture.store.run(move |tx| Box::pin(recipients(tx, TENANT, one, now))).await.unwrap();
+    assert_eq!(found.len(), 1);
+}
+
+#[tokio::test]
 async fn a_token_names_its_subject_until_she_is_erased() {
     let fixture = Fixture::new().await;
     fixture.tokenized(SESSION, &customers()[1]).await;

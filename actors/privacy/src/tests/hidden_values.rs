@@ -259,6 +259,21 @@ async fn an_erasure_reaches_her_invoice_beside_the_shops_account_but_not_a_names
 }
 
 #[tokio::test]
+async fn an_erasure_reaches_her_date_of_birth_beside_her_number_in_another_form() {
+    for (born, is_hers) in [("22 March 1981", true), ("5 May 2010", false)] {
+        let fixture = Fixture::new().await;
+        let values = HiddenValues::default();
+        let row = json!({ "email": "marit@example.org", "phone": "+44 20 7946 0111", "dob": "1981-03-22" });
+        answer(&fixture, &values, &row, Action::Tokenize).await;
+        let note = json!({ "born": born, "tel": "020 7946 0111" });
+        let tokens = answer(&fixture, &values, &note, Action::Tokenize).await;
+
+        fixture.erase("marit@example.org").await.unwrap();
+        assert_eq!(fixture.reverses(SESSION, &tokens["born"]).await, !is_hers, "{born}");
+    }
+}
+
+#[tokio::test]
 async fn half_of_a_double_surname_stays_hidden() {
     for record in
         [json!({ "full_name": "Marit Oldenkamp-Quarrie" }), json!({ "last_name": "Oldenkamp-Quarrie" })]

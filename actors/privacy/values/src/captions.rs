@@ -13,9 +13,9 @@ const COLUMN_WORDS: [&str; 12] =
 const SECRET_WORDS: [&str; 9] = ["pw", "pwd", "pass", "passwd", "password", "api", "key", "token", "secret"];
 /// The types of columns in SQL, pandas and Arrow.
 #[rustfmt::skip]
-const COLUMN_TYPES: [&str; 20] = [
+const COLUMN_TYPES: [&str; 23] = [
     "varchar", "nvarchar", "varchar2", "char", "varbinary", "bytea", "int16", "int32", "int64", "uint32", "float64", "utf8", "object",
-    "category", "Int16", "Int32", "Int64", "Float64", "datetime64", "datetime64[ns]",
+    "category", "Int16", "Int32", "Int64", "Float64", "datetime64", "datetime64[ns]", "text", "keyword", "character varying",
 ];
 /// These end the heading of a group of rows, and are nobody's surname.
 #[rustfmt::skip]

@@ -46,6 +46,9 @@ impl<'d> Evidence<'d> {
         {
             return key;
         }
+        if is_own_password(key, name, leaf) {
+            return key;
+        }
         let is_code = match leaf.written.map(|written| written.form) {
             None => false,
             Some(_) if is_qualified_name(name, leaf) => true,
@@ -75,6 +78,16 @@ impl<'d> Evidence<'d> {
             || captions::is_caption(&self.detector.keys, key, name, leaf.text, leaf.form());
         if is_about_field { Key { rules: &[], weak: None, ..key } } else { key }
     }
+}
+
+/// Returns whether an environment variable has a password that is made of its own words: `DB_PASSWORD=dbpassword`.
+fn is_own_password(key: Key<'_>, name: &str, value: &Leaf<'_>) -> bool {
+    let is_variable = name.contains('_') && !name.contains(char::is_lowercase);
+    is_variable
+        && value.form() == Form::Data
+        && key.rules.first().is_some_and(|rule| rule.data_type.is_secret())
+        && is_column_name(value.text)
+        && is_echo(name, value.text)
 }
 
 /// Returns whether a `name` stands above the command of a workflow's or a playbook's step.

@@ -412,7 +412,7 @@ fn is_word_under_pass(key: &str, value: &Leaf<'_>) -> bool {
     is_among(&["pass", "pw"], key)
         && value.form() == Form::Data
         && value.text.len() >= "admin".len()
-        && value.text.bytes().all(|byte| byte.is_ascii_alphabetic())
+        && value.text.trim_end_matches('=').bytes().all(|byte| byte.is_ascii_alphabetic())
         && !is_among(
             &["passed", "failed", "skipped", "pending", "error", "false", "first", "final"],
             value.text,

@@ -4,7 +4,10 @@ use std::mem::take;
 
 use aesp_data_types::keys::{Keys, Role};
 use aesp_records::Form;
-use aesp_values::source_code;
+use aesp_values::{
+    plausible::{has_digit, is_digits},
+    source_code,
+};
 
 use super::{Label, Labels, Scope};
 use crate::evidence::short_forms;
@@ -13,11 +16,8 @@ const MAX_COLUMNS: usize = 2_048;
 /// How many rows above a sheet's headings may be empty or hold a title.
 pub(super) const MAX_TITLE_ROWS: usize = 3;
 const MAX_HEADING_DIGITS: usize = 2;
-
-/// Returns whether a list needs to know its item at a position as a label.
-pub(super) fn asks(position: usize, may_be_headings: bool) -> bool {
-    position < if may_be_headings { MAX_COLUMNS } else { 2 }
-}
+/// How many ids may stand before a pair in a row.
+const MAX_IDS: usize = 3;
 
 pub(super) struct Pair<'d> {
     pub(super) label: Label<'d>,
@@ -30,7 +30,9 @@ pub(super) struct Items<'d> {
     length: usize,
     /// Its first items as labels. An item that can't be one is blank.
     labels: Vec<Label<'d>>,
-    /// The number of the second item, if the first two are scalars.
+    /// How many numbers it begins with.
+    ids: usize,
+    /// The number of the second item after those, if all up to it are scalars.
     second: Option<usize>,
     has_container: bool,
     first_row: Vec<Label<'d>>,
@@ -83,6 +85,11 @@ impl<'d> Items<'d> {
         self.length == 0
     }
 
+    /// Returns whether it needs to know its item at a position as a label.
+    pub(super) fn asks(&self, position: usize, may_be_headings: bool) -> bool {
+        position < if may_be_headings { MAX_COLUMNS } else { self.ids + 2 }
+    }
+
     pub(super) fn take_labels(&mut self) -> Vec<Label<'d>> {
         take(&mut self.labels)
     }
@@ -90,7 +97,11 @@ impl<'d> Items<'d> {
     pub(super) fn add(&mut self, item: &mut Scope<'d>, is_scalar: bool) {
         self.length += 1;
         self.has_container |= !is_scalar;
-        if self.length == 2 && !self.has_container {
+        let is_id = item.label.as_ref().is_some_and(|label| is_digits(&label.text));
+        if is_id && self.length == self.ids + 1 && self.ids < MAX_IDS {
+            self.ids += 1;
+        }
+        if self.length == self.ids + 2 && !self.has_container {
             self.second = Some(item.number);
         }
         self.nested_rows = item.items.is_list_of_rows().then_some(item.number);
@@ -163,9 +174,15 @@ impl<'d> Items<'d> {
 
     /// Returns the list as a key and its value, unless the value is another field's name or a type.
     fn pair(&self) -> Option<Pair<'d>> {
-        let ([label, value], 2, Some(member)) = (&self.labels[..], self.length, self.second) else {
+        let [label, value, ..] = self.labels.get(self.ids..)? else { return None };
+        let member = self.second?;
+        // In a table's row, `customer` and `phone` may be kinds of things.
+        let is_telling =
+            !label.text.contains(' ') && (label.text.contains(['_', '.']) || has_digit(&value.text));
+        let is_pair = if self.ids == 0 { self.length == 2 } else { is_telling };
+        if !is_pair {
             return None;
-        };
+        }
         let is_name = (is_field(value) && is_heading(value))
             || source_code::is_name(&label.text, &value.text, Form::Data);
         (is_field(label) && is_heading(label) && !is_name)
@@ -174,7 +191,7 @@ impl<'d> Items<'d> {
 
     /// The same for a list that stands among no other pairs, and so may as well be two names.
     pub(super) fn lone_pair(&self) -> Option<Pair<'d>> {
-        let value = self.labels.get(1)?;
+        let value = self.labels.get(self.ids + 1)?;
         if is_identifier(&value.text) { None } else { self.pair() }
     }
 

@@ -89,7 +89,9 @@ fn a_name_that_heads_a_record_belongs_to_it() {
 
 #[test]
 fn another_spelling_of_her_name_stays_in_her_record() {
-    for name in ["ALMA REYES", "A. Reyes", "Alma M. Reyes", "Reyes, Alma", "Boris Reyes"] {
+    for name in
+        ["ALMA REYES", "A. Reyes", "Alma M. Reyes", "A M Reyes", "Mrs A Reyes", "Reyes, Alma", "Boris Reyes"]
+    {
         let orders = json!([{ "shipping": { "name": name, "address": "9 Ash St" } }]);
         let customer = json!({ "email": "a@x.example", "name": "Alma Reyes", "orders": orders });
         let is_hers = name != "Boris Reyes";

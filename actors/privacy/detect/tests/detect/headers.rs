@@ -109,3 +109,22 @@ fn the_short_headings_of_payrolls_and_statements_are_read() {
         "user,pass\nann,«PASSWORD tiger»\n",
     ]);
 }
+
+#[test]
+fn a_fields_name_after_a_rows_ids_is_the_key_of_the_next_value() {
+    check_texts(&[
+        "INSERT INTO settings VALUES('smtp_password','«PASSWORD hunter2x»');",
+        "INSERT INTO meta VALUES(1,1,'last_name','«PERSON Oldenkamp»'),(2,1,'phone','Galaxy S24'),(3,1,'customer','Regular Buyer');",
+        "[(1, 1, 'first_name', '«PERSON Marit»'), (2, 1, 'last_name', '«PERSON Oldenkamp»'), (3, 1, 'customer', 'Regular Buyer')]",
+        "[(0, 'last_name', 'TEXT', 0), (1, 'password', 'VARCHAR(64)', 0), (2, 'first_name', 'character varying', 0)]",
+        "{'name': 'smtp_password', 'data': '«PASSWORD hunter2x»'}",
+    ]);
+}
+
+#[test]
+fn the_types_and_counts_of_fields_are_no_values() {
+    check_texts(&[
+        r#"{"first_name":"text","last_name":"keyword"}"#,
+        "Column,Missing\nphone,18233\nssn,20000\ndob,9000\n",
+    ]);
+}

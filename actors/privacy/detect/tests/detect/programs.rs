@@ -367,3 +367,14 @@ fn a_hidden_street_and_postcode_are_found_without_their_space() {
     let later = after("street,postcode\nLindenallee 14,D02 X285\n");
     assert_eq!(later("Go to Lindenallee14 or D02X285."), "Go to [LOCATION] or [LOCATION].");
 }
+
+#[test]
+fn a_variable_may_have_its_own_name_as_its_password() {
+    check_texts(&[
+        "DB_PASSWORD=«PASSWORD dbpassword»\nREDIS_PASS=«PASSWORD redis_pass»\n",
+        "environment:\n  POSTGRES_PASSWORD: «PASSWORD postgrespassword»\n",
+        "environment:\n  POSTGRES_PASSWORD: POSTGRES_PASSWORD\n",
+        "import os\nDB_PASSWORD = \"db_password\"\nSMTP_PASSWORD = smtp_password\n",
+        "<Server><User>u</User><Pass encoding=\"base64\">«PASSWORD aHVudGVyMng=»</Pass></Server>",
+    ]);
+}

@@ -8,7 +8,7 @@ mod values;
 
 use std::{borrow::Cow, ops::Range};
 
-use aesp_record_model::{Container, Escapes, Input, Records};
+use aesp_record_model::{Container, Escapes, Input, Records, Vocabulary, words::has_digit};
 
 use self::{
     lexer::Lexer,
@@ -22,7 +22,13 @@ pub(super) fn read<'t>(input: Input<'t, '_>, records: &mut Records<'t>) -> Vec<R
     if !may_have_rows(&input.text.as_bytes()[input.start..]) {
         return Vec::new();
     }
-    let mut dump = Dump { records, schema: Schema::default(), open_table: None, ranges: Vec::new() };
+    let mut dump = Dump {
+        records,
+        vocabulary: input.vocabulary,
+        schema: Schema::default(),
+        open_table: None,
+        ranges: Vec::new(),
+    };
     let mut at = input.start;
     while let Some((verb, word)) = next_verb(input.text, at) {
         let mut lexer = Lexer::new(input, word.end);
@@ -90,6 +96,7 @@ fn next_verb(text: &str, mut at: usize) -> Option<(Verb, Range<usize>)> {
 
 struct Dump<'r, 't> {
     records: &'r mut Records<'t>,
+    vocabulary: &'r dyn Vocabulary,
     schema: Schema<'t>,
     /// The table whose list is open. Dumps have a statement for each row, and a column is judged as a whole.
     open_table: Option<&'t str>,
@@ -110,7 +117,9 @@ impl<'t> Dump<'_, 't> {
         }
         let created = if columns.is_empty() { self.schema.of(table) } else { None };
         for row in &rows {
-            row.emit(created.map_or(&columns[..], |created| created.keys(row.cells.len())), self.records);
+            let keys = created.map_or(&columns[..], |created| created.keys(row.cells.len()));
+            let own_keys = if keys.is_empty() { keys_of_pair(row, self.vocabulary) } else { None };
+            row.emit(own_keys.as_deref().unwrap_or(keys), self.records);
         }
         self.ranges.push(start..last.span.end);
     }
@@ -120,4 +129,20 @@ impl<'t> Dump<'_, 't> {
             self.records.close(last.end);
         }
     }
+}
+
+/// Returns the keys of a row that has a field's name and its value after its ids: `(7, 'last_name', 'Trew')`.
+fn keys_of_pair<'t>(row: &Row<'t>, vocabulary: &dyn Vocabulary) -> Option<Vec<Cow<'t, str>>> {
+    let ids = row.texts().take_while(|text| text.parse::<u64>().is_ok()).count();
+    let mut texts = row.texts().skip(ids);
+    let name = texts.next()?;
+    let value = texts.next()?;
+    // `customer` and `phone` are also kinds of things.
+    let is_telling = name.contains(['_', '.']) || has_digit(value);
+    if !is_telling || name.contains([' ', '@']) || !vocabulary.is_field(name) || vocabulary.is_field(value) {
+        return None;
+    }
+    let mut keys = vec![Cow::Borrowed(""); ids + 1];
+    keys.push(Cow::Borrowed(name));
+    Some(keys)
 }

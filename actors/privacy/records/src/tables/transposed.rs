@@ -14,9 +14,10 @@ use super::{
 
 /// Headings of columns that describe fields, as in a manual or a schema.
 #[rustfmt::skip]
-const DESCRIBING_HEADINGS: [&str; 20] = [
+const DESCRIBING_HEADINGS: [&str; 26] = [
     "type", "data type", "data_type", "datatype", "dtype", "description", "meaning", "purpose", "definition", "required", "optional", "null",
-    "nullable", "default", "format", "constraints", "validation", "label", "count", "status",
+    "nullable", "default", "format", "constraints", "validation", "label", "count", "status", "missing", "nulls", "non-null", "distinct", "unique",
+    "filled",
 ];
 
 /// The key of a column's own heading. It names no field, so the heading counts only if it is evidently a person's name.
