@@ -173,7 +173,7 @@ impl<'d> Evidence<'d> {
             Ok(evidence)
         };
         let evidence = judge(Labels::default())?;
-        if !evidence.signs.suggest_labels() {
+        if !evidence.signs.suggest_labels(&detector.keys) {
             return Ok(evidence);
         }
         let labels =

@@ -106,6 +106,9 @@ impl<'d> Labels<'d> {
             let (Event::Open { key, .. } | Event::Value(Value { key, .. })) = event else { continue };
             let uses = key.as_deref().map(Uses::of).unwrap_or_default();
             signs.note_member(uses);
+            if matches!(event, Event::Open { .. }) {
+                signs.note_container(uses);
+            }
             if let Event::Value(value) = event {
                 signs.note_value(
                     keys,
@@ -120,7 +123,7 @@ impl<'d> Labels<'d> {
             }
         }
         let mut finder = Finder::new(keys, &[]);
-        if signs.suggest_labels() {
+        if signs.suggest_labels(keys) {
             replay(events, text, &mut finder, &mut Scope { is_text: true, ..Scope::default() })?;
         }
         Ok(finder.found)

@@ -14,7 +14,10 @@ const MAX_COPY_DISTANCE: usize = 256;
 
 pub(crate) fn read<'t>(input: Input<'t, '_>, records: &mut Records<'t>) {
     let text = &input.text[input.start..];
-    if !text.contains("- ") || !SIGNS.iter().any(|sign| text.contains(sign)) {
+    if memchr::memchr(b' ', text.as_bytes()).is_none()
+        || !text.contains("- ")
+        || !SIGNS.iter().any(|sign| text.contains(sign))
+    {
         return;
     }
     let mut nodes = Vec::new();

@@ -13,10 +13,10 @@ const ABSENT: [&str; 23] = [
     "redacted", "hidden", "empty", "not set", "not provided", "anonymous", "tbd", "\\N",
 ];
 #[rustfmt::skip]
-const NOT_IN_NAMES: [&str; 31] = [
+const NOT_IN_NAMES: [&str; 32] = [
     "inc", "llc", "ltd", "gmbh", "corp", "corporation", "company", "plc", "team", "support", "bot", "admin", "administrator", "service",
     "services", "system", "github", "group", "university", "department", "sales", "user", "client", "account", "name", "the", "and", "for",
-    "http", "tls", "api",
+    "http", "tls", "api", "id",
 ];
 /// Names and passwords that are also everyday words.
 #[rustfmt::skip]

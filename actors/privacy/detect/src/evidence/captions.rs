@@ -56,7 +56,8 @@ pub(super) fn is_caption(keys: &Keys, key: Key<'_>, name: &str, value: &str, for
     // A value in prose may run on into the next label.
     let is_message = || form != Form::Prose && is_message(keys, rule, value);
     if matches!(rule.row.name, "PERSON" | "LOCATION") {
-        let label = value.trim_end_matches([':', '*', ' ']).trim_end_matches("(s)");
+        let label = value.trim_end_matches([':', '*', ' ']);
+        let label = label.strip_suffix("(s)").unwrap_or(label);
         // `Ada Quill (nickname Addy)`
         let has_note = || value.contains([',', '(']) || has_remark(keys, rule, value);
         return is_among(&TOTALS, label)

@@ -54,7 +54,13 @@ pub(super) fn personal_cells<'d>(text: &str, events: &[Event<'_>], identifiers: 
         anchors.extend(telling_cells(text));
         anchors.sort_by_key(|anchor| anchor.start);
     }
-    for anchor in anchors.into_iter().filter(|anchor| keyed_ends.binary_search(&anchor.end).is_err()) {
+    // An anchor may have a value's quotes and brackets too.
+    let has_key = |anchor: &Range<usize>| {
+        keyed_ends
+            .get(keyed_ends.partition_point(|end| *end <= anchor.start))
+            .is_some_and(|end| *end <= anchor.end)
+    };
+    for anchor in anchors.into_iter().filter(|anchor| !has_key(anchor)) {
         if anchor.start >= floor
             && let Some(found) = table_around(text, anchor, floor)
         {
@@ -96,7 +102,9 @@ fn telling_cells(text: &str) -> Vec<Range<usize>> {
         (ends_line && passwords::is_mixed(&text[cell.clone()])).then_some(cell)
     };
     let is_tight = |at: &usize| bytes.get(at + 1).is_some_and(|next| !next.is_ascii_whitespace());
-    let delimiters = memchr::memchr3_iter(b',', b';', b'\t', bytes).filter(is_tight);
+    let parts_strings = |at: &usize| bytes[..*at].ends_with(b"'") && bytes[*at..].starts_with(b", '");
+    let delimiters =
+        memchr::memchr3_iter(b',', b';', b'\t', bytes).filter(|at| is_tight(at) || parts_strings(at));
     let bars = memchr::memchr_iter(b'|', bytes);
     delimiters.chain(bars).filter_map(|at| name_before(at).or_else(|| password_after(at))).collect()
 }

@@ -150,6 +150,10 @@ pub(super) struct Owner {
 
 impl Owner {
     pub(super) fn of(text: &str) -> Self {
+        // An item has no name, and a date has no word.
+        if text.bytes().all(|byte| byte < b'A') {
+            return Self { qualifier: Qualifier::None, is_surname: false, path: None };
+        }
         let read = || Self { qualifier: Qualifier::of(text), is_surname: is_surname_key(text), path: None };
         let Some(spelling) = Spelling::of(text.as_bytes()) else { return read() };
         KEPT.with_borrow_mut(|kept| match kept.position(spelling) {

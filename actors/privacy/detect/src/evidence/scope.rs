@@ -354,6 +354,9 @@ impl<'d> Evidence<'d> {
         scope.holds_names =
             scope.attribute & HOLDS_NAMES != 0 || (outer.holds_names && scope.source == Source::Container);
         self.signs.note_member(scope.uses);
+        if member.shape != Shape::Scalar {
+            self.signs.note_container(scope.uses);
+        }
         outer.shows |= scope.attribute;
         outer.has_wrapped |= matches!(scope.source, Source::Wrapper | Source::Pair);
         outer.shows |= if scope.uses.has(Uses::OF_THING) { THING } else { 0 };

@@ -1,6 +1,11 @@
 //! Notes in the first pass whether a document needs the pass for labels.
 
-use aesp_data_types::{keys::Keys, member_names::Uses};
+use std::ops::Range;
+
+use aesp_data_types::{
+    keys::{Key, Keys},
+    member_names::Uses,
+};
 
 use super::{MAX_LABEL_BYTES, NAMING, SENSITIVE, codings, documents, questions, records, web_keys};
 
@@ -14,7 +19,13 @@ pub(crate) struct Signs {
     /// Such a key names what has a number, as `passport` does.
     has_numbered_key: bool,
     has_web_key: bool,
+    /// A member such as `type` is a container, whose `name` may spell it.
+    has_kind_container: bool,
     last_type: String,
+    /// The values of members such as `name`, joined. They are read only if the document has something to label.
+    names: String,
+    /// Where each of those lies, with its member's uses.
+    named: Vec<(Range<usize>, Uses)>,
     /// Those of all members.
     uses: Uses,
 }
@@ -23,6 +34,11 @@ impl Signs {
     #[inline]
     pub(crate) fn note_member(&mut self, uses: Uses) {
         self.uses = self.uses.and(uses);
+    }
+
+    #[inline]
+    pub(crate) fn note_container(&mut self, uses: Uses) {
+        self.has_kind_container |= uses.has(Uses::KIND);
     }
 
     /// Notes the string of a member, or of an item if `name` is empty.
@@ -39,8 +55,14 @@ impl Signs {
                 && name == "text"
                 && text.len() <= questions::MAX_TEXT_BYTES
         };
-        if may_be_new && text.len() <= MAX_LABEL_BYTES {
+        if !may_be_new || text.len() > MAX_LABEL_BYTES {
+            return;
+        }
+        if name.is_empty() || documents::is_type(name) || self.has_kind_container {
             self.note_key(keys, uses, name, text);
+        } else {
+            self.named.push((self.names.len()..self.names.len() + text.len(), uses));
+            self.names.push_str(text);
         }
     }
 
@@ -55,14 +77,13 @@ impl Signs {
     }
 
     fn note_key(&mut self, keys: &Keys, uses: Uses, name: &str, text: &str) {
-        let key = keys.read(codings::key_of_system(text).unwrap_or(text).as_bytes());
+        let key = key_of(keys, text);
         if name.is_empty() {
             self.has_listed_key =
                 records::may_label(uses, key) || aesp_records::password_option(text).is_some();
             return;
         }
-        let uses = if uses.has(NAMING) { uses } else { Uses::KIND };
-        self.has_named_key |= records::may_label(uses, key) || records::is_secret_kind(uses, text);
+        self.has_named_key |= is_named_key(uses, key, text);
         self.has_numbered_key |=
             documents::is_numbered(key) && (documents::is_type(name) || documents::continues_type(name));
     }
@@ -78,11 +99,24 @@ impl Signs {
         self.has_named_key |= codings::key_of(code).is_some();
     }
 
-    pub(crate) fn suggest_labels(&self) -> bool {
+    pub(crate) fn suggest_labels(&self, keys: &Keys) -> bool {
         const LABELLED: Uses = Uses::VALUE.and(Uses::TEXT).and(Uses::ROWS).and(Uses::DATA);
+        let has_key = |(span, uses): &(Range<usize>, Uses)| {
+            let text = &self.names[span.clone()];
+            is_named_key(*uses, key_of(keys, text), text)
+        };
         self.has_listed_key
             || self.has_numbered_key
             || self.has_web_key
-            || (self.has_named_key && self.uses.has(LABELLED))
+            || (self.uses.has(LABELLED) && (self.has_named_key || self.named.iter().any(has_key)))
     }
+}
+
+fn key_of<'d>(keys: &'d Keys, text: &str) -> Key<'d> {
+    keys.read(codings::key_of_system(text).unwrap_or(text).as_bytes())
+}
+
+fn is_named_key(uses: Uses, key: Key<'_>, text: &str) -> bool {
+    let uses = if uses.has(NAMING) { uses } else { Uses::KIND };
+    records::may_label(uses, key) || records::is_secret_kind(uses, text)
 }

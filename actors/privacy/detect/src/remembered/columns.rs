@@ -64,11 +64,19 @@ impl Remembered {
         let mut found = Vec::new();
         let mut table = Vec::<RowShape>::new();
         let mut start = 0;
+        let mut above = "";
         for line in text.split_inclusive('\n').chain([""]) {
             let row = RowShape::of(text, start..start + line.trim_end_matches(['\r', '\n']).len());
             start += line.len();
             if table.first().is_some_and(|first| row.as_ref().is_none_or(|row| !row.fits(first))) {
-                self.add_cells(detector, text, &std::mem::take(&mut table), &mut found);
+                if !is_header(detector, above, &table[0]) {
+                    self.add_cells(detector, text, &table, &mut found);
+                }
+                table.clear();
+                above = "";
+            }
+            if row.is_none() {
+                above = line;
             }
             table.extend(row);
         }
@@ -105,6 +113,16 @@ impl Remembered {
         let index = self.read();
         detector.data_type(&index.type_names[index.values.get(&hash)?.data_type])
     }
+}
+
+/// Returns whether a line has a row's headings. One of a narrow table has no shape.
+fn is_header(detector: &Detector, line: &str, row: &RowShape) -> bool {
+    let mut headings = line.trim_ascii().split([',', ';', '\t', '|']);
+    let is_key = |heading: &str| !detector.keys.read(heading.trim_matches('"').as_bytes()).rules.is_empty();
+    headings.clone().count() == row.cells.len()
+        && !line.contains('@')
+        && !plausible::has_digit(line)
+        && headings.any(is_key)
 }
 
 /// Returns the pieces of a cell that the hits, which are in order, leave in clear.

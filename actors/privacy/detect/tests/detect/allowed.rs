@@ -89,3 +89,12 @@ fn an_entry_that_allows_nothing_or_everything_is_refused() {
         assert!(refusal.contains(why), "{written}: {refusal}");
     }
 }
+
+#[test]
+fn an_allowed_name_is_not_sought_in_other_spellings() {
+    let allowed = json!({ "values": ["Acme Widgets"] });
+    let note = "see acme_widgets, ACME WIDGETS and Widgets";
+    assert_eq!(left(&allowed, &json!({ "customer_name": "Acme Widgets", "note": note })), [""; 0]);
+    let document = json!({ "customer_name": "Acme Widgets", "last_name": "Widgets", "note": "ask Widgets" });
+    assert_eq!(left(&allowed, &document), ["Widgets", "Widgets"]);
+}

@@ -121,3 +121,47 @@ fn a_cell_that_overflows_its_column_pushes_the_others() {
         check_texts(&[&format!("Name                 DOB          Email\n{rows}")]);
     }
 }
+
+#[test]
+fn a_frame_is_read_when_trimming_has_taken_its_headers_indent() {
+    check_texts(&[
+        "first_name last_name         dob\n0      «PERSON Zofia»   «PERSON Kwiatek»  «DATE_OF_BIRTH 1980-02-03»\n1      «PERSON Chidi»   «PERSON Okonkwo»  «DATE_OF_BIRTH 1970-01-05»",
+        "id last_name  plan\n0   7   «PERSON Kwiatek»  gold\n1   8   «PERSON Okonkwo»  free",
+        "id  last_name  since\n1   «PERSON Kwiatek»    2020-02-03\n2   «PERSON Okonkwo»    2021-01-05",
+    ]);
+}
+
+#[test]
+fn the_count_of_rows_ends_a_table() {
+    check_texts(&[
+        "id last_name\n-- ---------\n1  «PERSON Kwiatek»\n2  «PERSON Adebayo»\n\n(2 rows affected)\n\nAt Noon\n",
+    ]);
+}
+
+#[test]
+fn a_password_in_the_last_column_is_masked_whole_and_alone() {
+    check_texts(&[
+        "id,password\n1,«PASSWORD ab,cd12!x»\n2,«PASSWORD Tr0ub4dor»\n3,«PASSWORD Abc12,cd12!y»",
+        "INSERT INTO u (id,first_name,last_name,password) VALUES (1,'«PERSON John»','«PERSON Smith»','«PASSWORD Tr0ub4dor»'),(2,'«PERSON Mary»','«PERSON Jones»','«PASSWORD Xs3cretpw»');",
+    ]);
+}
+
+#[test]
+fn rows_of_sql_without_columns_are_judged_as_those_of_csv() {
+    check_texts(&[
+        "INSERT INTO owners VALUES (1, '«PERSON George»', '«PERSON Franklin»', '«LOCATION 110 W. Liberty St.»');\n\
+        INSERT INTO owners VALUES (2, '«PERSON Betty»', '«PERSON Davis»', '«LOCATION 638 Cardinal Ave.»');\n",
+    ]);
+}
+
+#[test]
+fn a_table_with_its_own_header_takes_no_masks_from_an_earlier_one() {
+    let later = crate::details::after(
+        "first_name,last_name,email\nSolveig,Brekke,q1@x.example\nChidi,Okonkwo,q2@x.example\n",
+    );
+    assert_eq!(
+        later("department,status,email\nSales,Active,lo@x.example\n"),
+        "department,status,email\nSales,Active,[EMAIL_ADDRESS]\n"
+    );
+    assert_eq!(later("Zuzu,Fenwick,lo@x.example\n"), "[PERSON],[PERSON],[EMAIL_ADDRESS]\n");
+}

@@ -299,6 +299,7 @@ fn signatures_descriptions_and_scripts_are_no_values() {
     check_texts(&[
         "`login(password: string, remember?: boolean)`\n",
         "- password: string (optional)\n- first_name: Max 50 chars\n- password: allow 64 characters\n- `address` (string): server address\n",
+        "/**\n * - Temp users (unauthenticated): Thread ID tied to a session\n */\nconst key = 'thread_id';\n",
         r#"{"scripts":{"reset-password":"node reset.js"}}"#,
         "reset-password: build\n\t./reset\n\nsecret: deps keys\n\t@./generate\n",
         "password: «PASSWORD hunter22»\n\nfirst_name: «PERSON Max»\n",

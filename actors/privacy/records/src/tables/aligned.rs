@@ -151,6 +151,13 @@ fn heads_page(line: &str) -> bool {
         && (line.starts_with('\x0c') || number.to_ascii_lowercase().contains(" of "))
 }
 
+/// Returns whether a line ends a printed table: `(2 rows affected)`, `[2 rows x 3 columns]`, or a Series' name and type.
+fn is_footer(line: &str) -> bool {
+    let count = line.strip_prefix(['(', '[']).and_then(|rest| rest.split_once(" row"));
+    count.is_some_and(|(number, _)| number.parse::<u64>().is_ok())
+        || (line.starts_with("Name: ") && line.contains(", dtype: "))
+}
+
 /// Returns whether a line has a wide gap, or ends where the header does.
 fn looks_aligned(line: &str, header: &str) -> bool {
     let ends_alike = |measure: Measure| measure.width(line) == measure.width(header);
@@ -260,7 +267,7 @@ impl<'t> Body<'t, '_> {
                 is_after_gap = true;
                 continue;
             }
-            if line.text.starts_with("Name: ") && line.text.contains(", dtype: ") {
+            if is_footer(line.text) {
                 break;
             }
             let placed = self.columns.place(line);

@@ -42,8 +42,13 @@ impl<'t> Columns<'t> {
         sample: &[Slice<'t>],
     ) -> Self {
         let measure = best_measure(rule.unwrap_or(header), sample);
-        let header_words = measure.words(header);
         let rows: Vec<_> = sample.iter().map(|line| measure.words(*line)).collect();
+        let mut header_words = measure.words(header);
+        if rule.is_none()
+            && let Some(indented) = with_lost_indent(text, &header_words, &rows)
+        {
+            header_words = indented;
+        }
         let phrases = words::join(&header_words, Word::touches);
         let is_right_aligned = rule.is_none()
             && (phrases.iter().all(|phrase| cells_end_with(*phrase, &rows))
@@ -317,4 +322,27 @@ fn index_end(text: &str, first_heading: Word, rows: &[Vec<Word>]) -> Option<usiz
         end = end.max(Some(label.right));
     }
     end
+}
+
+/// Returns the words of a frame's header at their places, if trimming the text has taken the spaces above its index.
+fn with_lost_indent(text: &str, header: &[Word], rows: &[Vec<Word>]) -> Option<Vec<Word>> {
+    let first = rows.first()?;
+    let indent = first.last()?.right.checked_sub(header.last()?.right)?;
+    let shifted = |word: &Word| Word { left: word.left + indent, right: word.right + indent, ..*word };
+    let is_frames_row = |row: &Vec<Word>| {
+        row.len() > 1
+            && row[0].right < indent
+            && row[0].slice(text).text.parse::<u64>().is_ok()
+            && row.last().map(|word| word.right) == first.last().map(|word| word.right)
+    };
+    if header.len() < 2 || header[0].left > 0 || !rows.iter().all(is_frames_row) {
+        return None;
+    }
+    let words = Vec::from_iter(header.iter().map(shifted));
+    let ends_cells = |word: &&Word| rows.iter().all(|row| row.iter().any(|cell| cell.right == word.right));
+    // Columns that are aligned to the left begin below their headings.
+    let begins_cells = |word: &Word| rows.iter().all(|row| row.iter().any(|cell| cell.left == word.left));
+    let is_right_aligned =
+        words.iter().filter(ends_cells).count() > 1 && !header[1..].iter().all(begins_cells);
+    is_right_aligned.then_some(words)
 }

@@ -89,6 +89,18 @@ impl<'t> Row<'t> {
         Self { span: self.span.clone(), cells: missing.chain(self.cells.iter().copied()).collect() }
     }
 
+    /// Returns a row of too many cells with the rest in its last column, where a password may have the delimiter.
+    fn with_rest_joined(&self, text: &'t str, width: usize) -> Option<Self> {
+        let [first, .., last] = self.cells.get(width.checked_sub(1)?..)? else { return None };
+        let rest = text.get(first.content.span().start..last.content.span().end)?;
+        if first.text().is_empty() || last.text().is_empty() || rest.contains(['"', ' ', '\n']) {
+            return None;
+        }
+        let mut cells = self.cells[..width - 1].to_vec();
+        cells.push(Cell::plain(Slice::new(text, first.content.span().start..last.content.span().end)));
+        Some(Self { span: self.span.clone(), cells })
+    }
+
     pub(super) fn count_keys(&self, vocabulary: &dyn Vocabulary) -> usize {
         self.texts().filter(|text| shape::is_key(text, vocabulary)).count()
     }
@@ -241,7 +253,7 @@ impl<'t> Table<'t> {
     }
 
     /// Adds the table's records. Returns `false` for a table that neither its notation nor its keys vouch for.
-    pub(super) fn emit(&self, text: &str, vocabulary: &dyn Vocabulary, records: &mut Records<'t>) -> bool {
+    pub(super) fn emit(&self, text: &'t str, vocabulary: &dyn Vocabulary, records: &mut Records<'t>) -> bool {
         if paired::is_form(self, vocabulary) {
             paired::emit(self, records);
             return true;
@@ -267,8 +279,10 @@ impl<'t> Table<'t> {
         }
         let span = self.span();
         records.open(None, Container::List, span.start);
+        let ends_with_secret = self.keys.last().is_some_and(|key| vocabulary.is_secret(key));
         for row in &self.rows {
-            row.emit(&self.keys, records);
+            let joined = if ends_with_secret { row.with_rest_joined(text, self.width()) } else { None };
+            joined.as_ref().unwrap_or(row).emit(&self.keys, records);
         }
         records.close(span.end);
         true
