@@ -27,9 +27,9 @@ impl Scan<'_, '_> {
     pub(crate) fn message(&mut self, sign: Range<usize>) {
         let text = self.text;
         let before = &text[text.ceil_char_boundary(sign.start.saturating_sub(LINE_BYTES))..sign.start];
-        let before = before.rsplit('\n').next().unwrap_or_default();
+        let before = before.rsplit('\n').next().unwrap_or(before);
         let after = &text[sign.end..text.floor_char_boundary(sign.end + LINE_BYTES)];
-        let after = after.lines().next().unwrap_or_default();
+        let after = after.split(['\r', '\n']).next().unwrap_or(after);
         let message = match text.as_bytes()[sign.start] {
             b'\'' => rejection(before, after),
             b' ' => arrow(before, after),

@@ -35,3 +35,12 @@ fn the_value_that_mysql_rejects_is_masked() {
         "ERROR 1062 (23000): Duplicate entry '536904398' for key 'orders.PRIMARY'",
     ]);
 }
+
+#[test]
+fn a_message_may_be_cut_after_its_sign() {
+    check_texts(&[
+        "last_name: «PERSON Trew» -> ",
+        "last_name changed ",
+        "Duplicate entry '536904398' for key '",
+    ]);
+}

@@ -328,6 +328,7 @@ fn a_secret_after_its_key_is_found_in_any_call() {
         "rabbitmqctl add_user bob «PASSWORD Kx92mmQp7z»",
         "npm config set //registry.example/:_authToken «PASSWORD 7f3a09c4-1be2»",
         "dotnet user-secrets set \"Db:Password\" \"«PASSWORD Kx92mmQp7z»\"",
+        "dotnet user-secrets set éDb:Host\" \"db\"",
         "line vty 0 4\n password 7 «PASSWORD 0822455D0A16»\n",
     ]);
 }

@@ -162,8 +162,8 @@ pub(super) fn quoted_setting<'t>(input: Input<'t, '_>, quote: usize) -> Option<H
     let is_setting = ["config", "--global", "--local", "config set", "configure set", "user-secrets set"]
         .iter()
         .any(|word| command.ends_with(word));
-    let key = key.trim_matches('"');
-    is_setting.then(|| Head { key, start: quote - 1 - key.len(), sign: Sign::Space, value: quote })
+    let start = quote - 1 - key.len();
+    is_setting.then(|| Head { key: key.trim_matches('"'), start, sign: Sign::Space, value: quote })
 }
 
 /// Reads `PASSWORD 'x'`, `PASSWORD('x')` and `IDENTIFIED WITH plugin BY 'x'` at the quote.
