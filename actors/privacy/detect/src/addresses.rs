@@ -27,6 +27,8 @@ const EXTENSIONS: [&str; 45] = [
 /// What documentation writes for the password of a URL.
 const PASSWORD_NAMES: [&str; 8] =
     ["pass", "passwd", "pwd", "pw", "token", "apikey", "api_key", "x-oauth-basic"];
+/// Code hosts take a token as a URL's user. A shorter one may be public, as that of Sentry's DSN is.
+const MIN_TOKEN_BYTES: usize = 40;
 /// Source: OData JSON Format 4.01, "Control Information".
 const ODATA_TERMS: [&str; 7] = ["bind", "context", "count", "delta", "etag", "id", "type"];
 
@@ -109,6 +111,9 @@ impl Scan<'_, '_> {
             let data_type = &self.detector.builtin.password;
             let hit = Hit::new(sign - password.len(), sign, data_type, 0.9, Basis::Surroundings);
             self.hits.push(Hit { escapes: Escapes::Percent, ..hit });
+        } else if self.text[..start].ends_with("https://") && is_token(user) {
+            let data_type = &self.detector.builtin.password;
+            self.hits.push(Hit::new(start, start + user.len(), data_type, 0.9, Basis::Surroundings));
         }
         sign + 1
     }
@@ -241,4 +246,10 @@ fn is_ipv6(value: &str) -> bool {
     is_assigned
         || address.to_ipv4_mapped().is_some_and(|inner| !inner.is_loopback())
         || value.matches(':').count() >= 5
+}
+
+fn is_token(user: &str) -> bool {
+    user.len() >= MIN_TOKEN_BYTES
+        && user.bytes().all(|byte| byte.is_ascii_alphanumeric())
+        && plausible::random_secret(user)
 }

@@ -195,6 +195,10 @@ impl Remembered {
             respelled.extend(values.iter().filter_map(|value| postal::with_other_ending(value)));
             respelled.extend(values.iter().filter_map(|value| postal::with_attached_number(value)));
         }
+        if finding.data_type.name == PERSON {
+            let is_in_capitals = |value: &&&str| !value.contains(' ') && !value.contains(char::is_lowercase);
+            respelled.extend(values.iter().filter(is_in_capitals).map(|word| names::in_other_case(word)));
+        }
         let spellings = values.into_iter().chain(respelled.iter().map(String::as_str));
         spellings.filter_map(|value| self.fingerprint(value)).collect()
     }

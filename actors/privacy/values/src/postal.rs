@@ -45,6 +45,11 @@ static HOUSE: LazyLock<Regex> =
 static FLAT: LazyLock<Regex> =
     LazyLock::new(|| ascii(r"^(?i:flat|apartment|apt\.?) #?[A-Z]?\d{1,4}[A-Za-z]?,? "));
 const ADDRESS_VERBS: [&str; 8] = ["send", "sent", "ship", "shipped", "deliver", "delivered", "post", "live"];
+/// Kinds of street, abbreviated and written out.
+#[rustfmt::skip]
+const ENDINGS: [[&str; 2]; 8] = [
+    ["St", "Street"], ["Rd", "Road"], ["Ave", "Avenue"], ["Ln", "Lane"], ["Dr", "Drive"], ["Blvd", "Boulevard"], ["Ct", "Court"], ["Pl", "Place"],
+];
 /// A number before one of these counts it.
 #[rustfmt::skip]
 const UNITS: [&str; 18] = [
@@ -289,15 +294,30 @@ pub fn parts(address: &str) -> impl Iterator<Item = &str> {
     address
         .split([',', '\n'])
         .map(str::trim_ascii)
+        .chain(leading_street(address))
         .filter(move |part| !part.is_empty() && part.len() < address.len())
+}
+
+/// Returns the street that an address without commas begins with: `9 Ash Road` of `9 Ash Road Apt 4`.
+fn leading_street(address: &str) -> Option<&str> {
+    if address.len() > MAX_BYTES || address.contains([',', '\n']) {
+        return None;
+    }
+    let has_ending =
+        |start: &&str| start.rsplit(' ').next().is_some_and(|last| is_among(ENDINGS.as_flattened(), last));
+    let starts = address.match_indices(' ').map(|(space, _)| &address[..space]);
+    starts.filter(has_ending).find(|start| is_address(start))
 }
 
 /// Returns a street with its kind written out if that is abbreviated, and the reverse: `9 Ash Road` for `9 Ash Rd`.
 pub fn with_other_ending(street: &str) -> Option<String> {
-    #[rustfmt::skip]
-    const ENDINGS: [[&str; 2]; 8] = [
-        ["St", "Street"], ["Rd", "Road"], ["Ave", "Avenue"], ["Ln", "Lane"], ["Dr", "Drive"], ["Blvd", "Boulevard"], ["Ct", "Court"], ["Pl", "Place"],
-    ];
+    for [one, other] in
+        [["straße ", "str. "], ["str. ", "straße "], ["Straße ", "Str. "], ["Str. ", "Straße "]]
+    {
+        if street.contains(one) {
+            return Some(street.replacen(one, other, 1));
+        }
+    }
     let (start, ending) = street.trim_end_matches('.').rsplit_once(' ')?;
     let other = |pair: &[&'static str; 2]| {
         Some(pair[1 - pair.iter().position(|one| one.eq_ignore_ascii_case(ending))?])

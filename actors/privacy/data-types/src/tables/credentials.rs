@@ -198,6 +198,9 @@ pub(super) static ROWS: &[Row] = &[
             access token|refresh token|auth token|api token|session token|id token|bearer token|bot token|client key data|session cookie|\
             secret string|secure string|secret text|secret key base|preshared key|key material|identity token|registry token|jsessionid|phpsessid|asp.net sessionid|connect.sid")
         .examples(&["client_secret: «{a20}»", "?api_key=«{h32}»&page=2", "api_key: YOUR_API_KEY"]),
+    // PuTTY's file of a private key.
+    GENERIC.at("private-lines: ").alone(0.95, r"Private-Lines: \d+\r?\n(?<v>(?:[A-Za-z0-9+/=]{4,64}\r?\n){0,63}[A-Za-z0-9+/=]{4,64})(?:\r?\n|$)")
+        .examples(&["Private-Lines: 2\n«{a64}\n{a24}»\nPrivate-MAC: 00", "Private-Lines: 1\nPrivate-MAC: 00"]),
     // Other providers' keys for S3 and the like have other forms.
     GENERIC.check(passwords::is_long_key).fields("third party key").examples(&["MAPS_KEY=«{h32}»", "SITE_KEY={h32}", "SORT_KEY=customer_name_and_order_date_2"]),
     GENERIC.check(plausible::random_secret).fields("secret access key|aws secret key|dd api key|dd app key|datadog api key")

@@ -300,6 +300,7 @@ fn signatures_descriptions_and_scripts_are_no_values() {
         "`login(password: string, remember?: boolean)`\n",
         "- password: string (optional)\n- first_name: Max 50 chars\n- password: allow 64 characters\n- `address` (string): server address\n",
         "/**\n * - Temp users (unauthenticated): Thread ID tied to a session\n */\nconst key = 'thread_id';\n",
+        "model User {\n  firstName String @map(\"first_name\")\n  lastName  String?\n  password  String @db.VarChar(60)\n}",
         r#"{"scripts":{"reset-password":"node reset.js"}}"#,
         "reset-password: build\n\t./reset\n\nsecret: deps keys\n\t@./generate\n",
         "password: «PASSWORD hunter22»\n\nfirst_name: «PERSON Max»\n",
@@ -378,5 +379,14 @@ fn a_variable_may_have_its_own_name_as_its_password() {
         "environment:\n  POSTGRES_PASSWORD: POSTGRES_PASSWORD\n",
         "import os\nDB_PASSWORD = \"db_password\"\nSMTP_PASSWORD = smtp_password\n",
         "<Server><User>u</User><Pass encoding=\"base64\">«PASSWORD aHVudGVyMng=»</Pass></Server>",
+    ]);
+}
+
+#[test]
+fn a_token_in_place_of_a_urls_user_is_masked() {
+    check_texts(&[
+        "url = https://«PASSWORD {l52}»@dev.azure.com/acme/web/_git/web",
+        "git clone https://«PASSWORD {h40}»:x-oauth-basic@github.com/a/b",
+        "url = https://acme@dev.azure.com/acme/web/_git/web",
     ]);
 }

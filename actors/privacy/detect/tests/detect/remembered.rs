@@ -398,3 +398,20 @@ fn hidden_values_give_their_type_to_the_other_rows_of_an_aliased_column() {
     let one = rows(["Ostrowski", "Kettle", "Vosper"], ["1981-03-04", "2001-11-30", "1990-07-08"]);
     assert!(mask_with(&detector, &one, &Hints::default()).contains("Kettle"));
 }
+
+#[test]
+fn a_name_in_capitals_and_a_street_stay_hidden_in_their_usual_spellings() {
+    for (first, later, masked) in [
+        ("last_name,plan\nOKORO,gold\n", "Mr Okoro rang.", "Mr [PERSON] rang."),
+        ("full_name,plan\nMaria GARCIA,gold\n", "Mrs. Garcia left.", "Mrs. [PERSON] left."),
+        (
+            "street,plan\n418 Larkspur Avenue Apt 4B,gold\n",
+            "Go to 418 Larkspur Avenue today.",
+            "Go to [LOCATION] today.",
+        ),
+        ("street,plan\nLindenstraße 5,gold\n", "Zur Lindenstr. 5 fahren.", "Zur [LOCATION] fahren."),
+        ("street,plan\nLindenstr. 5,gold\n", "Zur Lindenstraße 5 fahren.", "Zur [LOCATION] fahren."),
+    ] {
+        assert_eq!(crate::details::after(first)(later), masked);
+    }
+}

@@ -56,7 +56,7 @@ pub(super) fn is_type(text: &str) -> bool {
     let (word, rest) = name.split_at(length);
     if is_among(&KEYWORDS, word) || SPELLED_KEYWORDS.contains(&word) {
         let is_sized = matches!(rest.as_bytes(), [b'(', b'0'..=b'9', ..]) && rest.contains(')');
-        let continues = [" |", "|", " =", "=None", " NOT NULL", " NULL", ") ", "):"];
+        let continues = [" |", "|", " =", "=None", " NOT NULL", " NULL", " @", ") ", "):"];
         if is_sized || rest.bytes().all(|byte| b"?!)[]}:".contains(&byte)) {
             return true;
         }
