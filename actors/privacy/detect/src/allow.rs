@@ -104,6 +104,27 @@ fn is_within(pointer: &str, allowed: &str) -> bool {
     allowed.split('/').all(|wanted| segments.next().is_some_and(|segment| wanted == "*" || wanted == segment))
 }
 
+/// Removes the repeats that have only words of allowed values: other spellings, and single words of a name.
+fn drop_respelled(
+    findings: &mut Vec<Finding>,
+    allowed: &AHashSet<String>,
+    is_protected: impl Fn(&str) -> bool,
+) {
+    let mut allowed_words: AHashSet<String> = allowed.iter().flat_map(|value| words(value)).collect();
+    for finding in findings.iter().filter(|finding| finding.rule != REPEATED) {
+        for word in words(&finding.value) {
+            allowed_words.remove(&word);
+        }
+    }
+    let is_respelled = |finding: &Finding| {
+        finding.rule == REPEATED
+            && finding.value.contains(char::is_alphanumeric)
+            && !is_protected(&finding.value)
+            && words(&finding.value).all(|word| allowed_words.contains(&word))
+    };
+    findings.retain(|finding| !is_respelled(finding));
+}
+
 /// Returns a value's words in lower case.
 fn words(value: &str) -> impl Iterator<Item = String> {
     value.split(|sign: char| !sign.is_alphanumeric()).filter(|word| !word.is_empty()).map(str::to_lowercase)
@@ -147,21 +168,10 @@ impl AllowList {
         for finding in findings.iter().filter(|finding| finding.rule != REPEATED) {
             allowed_values.remove(&finding.value);
         }
-        let mut allowed_words: AHashSet<String> =
-            allowed_values.iter().flat_map(|value| words(value)).collect();
-        for finding in findings.iter().filter(|finding| finding.rule != REPEATED) {
-            for word in words(&finding.value) {
-                allowed_words.remove(&word);
-            }
+        if !allowed_values.is_empty() {
+            drop_respelled(findings, &allowed_values, &is_protected);
+            findings.retain(|finding| !allowed_values.contains(&finding.value));
         }
-        // Other spellings and single words of a name are sought too.
-        let is_respelled = |finding: &Finding| {
-            finding.rule == REPEATED
-                && finding.value.contains(char::is_alphanumeric)
-                && !is_protected(&finding.value)
-                && words(&finding.value).all(|word| allowed_words.contains(&word))
-        };
-        findings.retain(|finding| !allowed_values.contains(&finding.value) && !is_respelled(finding));
         *findings = nested(take(findings));
         allowed
     }

@@ -192,11 +192,11 @@ impl<'d> Evidence<'d> {
         let is_in_row =
             |hit: &&Hit<'_>| hit.end - hit.start < string.text.len() && headless::is_identifier(hit);
         let identifiers: Vec<_> = self.scratch.iter().filter(is_in_row).copied().collect();
-        let is_headed = |hit: &&Hit<'_>| is_in_row(hit) || hit.data_type.name == "DATE_OF_BIRTH";
-        let details: Vec<_> = self.scratch.iter().filter(is_headed).copied().collect();
         let introduced = addressees::introduced(string.text, &self.scratch);
         let mut heads = Vec::new();
         if !events.is_empty() {
+            let is_headed = |hit: &&Hit<'_>| is_in_row(hit) || hit.data_type.name == "DATE_OF_BIRTH";
+            let details: Vec<_> = self.scratch.iter().filter(is_headed).copied().collect();
             let hits = take(&mut self.scratch);
             self.patterns = Patterns { states: vec![State::Free; hits.len()], hits };
             let first_part = self.parts.len();
