@@ -16,6 +16,8 @@ const ENCODED_DASHES: usize = 8;
 const ENCODED_BODY_CHARACTERS: usize = 16;
 /// How much of a header's name may precede its last word, as `Proxy-` does.
 const HEADER_NAME_BYTES: usize = 32;
+/// How much is read after a phrase such as `lives at`.
+const PHRASE_BYTES: usize = 256;
 
 impl<'d> Scan<'d, '_> {
     /// Tries a rule whose prefix lies between `start` and `after`. Returns the end of what was read.
@@ -66,16 +68,20 @@ impl<'d> Scan<'d, '_> {
         start + found.end()
     }
 
-    /// Looks at the value of the HTTP header whose name lies between `start` and `after`. Returns the value's end.
+    /// Looks at the value of the HTTP header or phrase that lies between `start` and `after`. Returns the end of what was read.
     fn header(&mut self, rule: &'d Rule, start: usize, after: usize) -> usize {
         let name = run_start(self.bytes, start, HEADER_NAME_BYTES, |byte| {
             byte.is_ascii_alphabetic() || byte == b'-'
         });
         let quote = self.bytes[..name].last().copied().filter(|byte| b"\"'`".contains(byte));
-        let end =
-            run_end(self.bytes, after, |byte| !matches!(byte, b'\r' | b'\n' | b'\\') && Some(byte) != quote);
+        let is_secret = rule.data_type.is_secret();
+        let limit =
+            if is_secret { self.bytes.len() } else { self.text.floor_char_boundary(after + PHRASE_BYTES) };
+        let is_in_value = |byte| !matches!(byte, b'\r' | b'\n' | b'\\') && Some(byte) != quote;
+        let end = run_end(&self.bytes[..limit], after, is_in_value);
         self.value(rule, after, end, Basis::Surroundings);
-        end
+        // A line of prose may have several addresses.
+        if is_secret { end } else { after }
     }
 
     /// Looks at the base64 around the encoded label of a PEM block, which lies between `start` and `after`. Returns its end.

@@ -42,6 +42,9 @@ use crate::{
 const MAX_LABEL_BYTES: usize = 128;
 /// The member by which Terraform marks the `value` beside it as a secret.
 const SENSITIVE: &str = "sensitive";
+/// The list in which browsers and their drivers give cookies, and a member that only a cookie has.
+const COOKIES: &str = "cookies";
+const HTTP_ONLY: &str = "httpOnly";
 const NAMING: Uses = Uses::LABEL.and(Uses::KIND);
 
 /// A value that is read as a key.
@@ -107,7 +110,7 @@ impl<'d> Labels<'d> {
             let uses = key.as_deref().map(Uses::of).unwrap_or_default();
             signs.note_member(uses);
             if matches!(event, Event::Open { .. }) {
-                signs.note_container(uses);
+                signs.note_container(uses, key.as_deref().unwrap_or_default());
             }
             if let Event::Value(value) = event {
                 signs.note_value(
@@ -213,6 +216,8 @@ struct Scope<'d> {
     is_question_id: bool,
     /// Whether it has `"sensitive": true`.
     is_sensitive: bool,
+    /// Whether it is a cookie, or a list of them.
+    is_cookie: bool,
     /// How many words a scalar has, up to a few.
     words: usize,
     members: Members<'d>,
@@ -269,6 +274,10 @@ impl<'d, 'r> Finder<'d, 'r> {
             let label = Label { text: "SECRET".into(), key: self.keys.read(b"secret") };
             scope.members.label_values(label, &mut self.found);
         }
+        if scope.is_cookie {
+            let label = Label { text: "token".into(), key: self.keys.read(b"token") };
+            scope.members.label_values(label, &mut self.found);
+        }
         if let Some(label) = scope.members.close(scope.is_question, &mut self.found) {
             scope.label = Some(label);
         }
@@ -305,7 +314,7 @@ fn is_true(member: Member<'_>, extent: &Extent<'_>) -> bool {
 
 /// Returns whether the [`Finder`] asks for a scalar by this name, which has no [`Uses`].
 fn has_own_rule(name: &str) -> bool {
-    matches!(name, SENSITIVE | "coding" | web_keys::KEY_TYPE)
+    matches!(name, SENSITIVE | HTTP_ONLY | "coding" | web_keys::KEY_TYPE)
         || web_keys::is_private_part(name)
         || is_dimension(name)
         || questions::is_reference(name)
@@ -356,6 +365,7 @@ impl<'d> Visitor for Finder<'d, '_> {
         scope.is_definition =
             if position.is_some() { outer.is_definition } else { questions::are_definitions(member.name()) };
         scope.is_question_id = (outer.is_question || outer.is_definition) && member.name() == "id";
+        scope.is_cookie = member.name() == COOKIES || (outer.is_cookie && position.is_some());
         scope.number = self.members;
         scope.uses = uses;
         scope.position = position;
@@ -399,6 +409,7 @@ impl<'d> Visitor for Finder<'d, '_> {
         extent: &Extent<'_>,
     ) {
         outer.is_sensitive |= member.name() == SENSITIVE && is_true(member, extent);
+        outer.is_cookie |= member.name() == HTTP_ONLY;
         let is_scalar = member.shape == Shape::Scalar;
         self.close(scope, member.name());
         outer.has_literal |= scope.has_literal;

@@ -192,7 +192,11 @@ impl Remembered {
         let mut respelled = Vec::new();
         if matches!(finding.data_type.name.as_str(), PERSON | "LOCATION") {
             respelled.extend(values.iter().filter_map(|value| names::with_digraphs(value)));
-            respelled.extend(values.iter().filter_map(|value| postal::with_other_ending(value)));
+            let directed =
+                Vec::from_iter(values.iter().filter_map(|value| postal::with_other_direction(value)));
+            let streets = values.iter().copied().chain(directed.iter().map(String::as_str));
+            respelled.extend(streets.filter_map(postal::with_other_ending));
+            respelled.extend(directed);
             respelled.extend(values.iter().filter_map(|value| postal::with_attached_number(value)));
         }
         if finding.data_type.name == PERSON {

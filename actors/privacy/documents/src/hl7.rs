@@ -238,7 +238,7 @@ impl Messages<'_, '_, '_> {
 }
 
 /// Returns at least one range.
-fn split(text: &str, range: Range<usize>, delimiter: u8) -> Vec<Range<usize>> {
+pub(super) fn split(text: &str, range: Range<usize>, delimiter: u8) -> Vec<Range<usize>> {
     let mut parts = Vec::new();
     let mut start = range.start;
     for part in text.as_bytes()[range].split(|byte| *byte == delimiter) {

@@ -1,4 +1,4 @@
-//! Reads markup, contacts, calendars, mail and HL7 as records with keys. `aesp-records` calls it beside its other readers.
+//! Reads markup, contacts, calendars, mail, HL7 and X12 as records with keys. `aesp-records` calls it beside its other readers.
 
 mod cards;
 mod hl7;
@@ -6,6 +6,7 @@ mod lines;
 mod mail;
 mod markup;
 mod writer;
+mod x12;
 
 use std::ops::Range;
 
@@ -20,11 +21,12 @@ use self::writer::Writer;
 /// Each reader sees the whole part, because the formats nest: a card in an element, a mailbox in a card's note.
 pub fn read<'t>(input: Input<'t, '_>, records: &mut Records<'t>) -> Vec<Range<usize>> {
     let part = &input.text.as_bytes()[input.start..];
+    let mut writer = Writer::new(input, records);
+    let range = input.start..input.text.len();
+    x12::read(&mut writer, range.clone());
     if memchr3(b'<', b':', b'|', part).is_none() && memchr3(b';', b'^', b'\\', part).is_none() {
         return Vec::new();
     }
-    let mut writer = Writer::new(input, records);
-    let range = input.start..input.text.len();
     markup::read(&mut writer, range.clone());
     cards::read(&mut writer, range.clone());
     mail::read(&mut writer, range.clone());

@@ -92,7 +92,7 @@ const CLASSES: [u8; 256] = {
         classes[byte] = match byte as u8 {
             b' ' => SPACE,
             // The last is the first byte of a full-width colon.
-            b'=' | b'{' | b'<' | b'|' | b'\n' | b'\r' | b'\t' | 0xef => SIGN,
+            b'=' | b'{' | b'<' | b'|' | b'~' | b'\n' | b'\r' | b'\t' | 0xef => SIGN,
             b':' | b'(' | b'[' | b'"' | b'\'' => WEAK_SIGN,
             _ => 0,
         };

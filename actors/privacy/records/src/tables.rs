@@ -10,6 +10,8 @@ mod glimpse;
 mod grid;
 mod headless;
 mod html_rows;
+mod keyed_row;
+mod latex;
 mod lines;
 mod paired;
 mod realign;
@@ -31,6 +33,7 @@ mod titled_border;
 mod transposed;
 pub(crate) mod tuples;
 mod two_lines;
+mod wiki;
 mod words;
 mod wrapped;
 
@@ -72,6 +75,8 @@ impl<'t> Candidate<'t, '_> {
     /// Returns the table of several columns that begins here.
     fn wide_table(&self) -> Option<Table<'t>> {
         titled_border::read(self)
+            .or_else(|| latex::read(self))
+            .or_else(|| wiki::read(self))
             .or_else(|| boxed::read(self))
             .or_else(|| delimited::read(self))
             .or_else(|| aligned::read(self))
@@ -146,7 +151,7 @@ fn read_lines<'t>(
     let mut is_in_diff = false;
     let mut read_to = input.start;
     while let Some(whole) = lines.next()
-        && (!lines.is_at_end() || grid::has_label(whole.text))
+        && (!lines.is_at_end() || grid::has_label(whole.text) || keyed_row::may_be(whole.text))
     {
         is_in_diff = whole.text.starts_with("@@ ") || (is_in_diff && Margin::Diff.strip(whole).is_some());
         if whole.start < read_to {
@@ -175,12 +180,15 @@ fn read_lines<'t>(
             ranges.push(range);
             continue;
         }
+        if keyed_row::read(&candidate, records).is_some() {
+            continue;
+        }
         let table = candidate.wide_table().or_else(|| candidate.bare_table());
         if let Some(table) = table {
             read_to = table.span().end;
             previous = "";
             above = None;
-            if table.emit(input.text, input.vocabulary, records) {
+            if series::has_counts(&table, input.text) || table.emit(input.text, input.vocabulary, records) {
                 ranges.push(table.span());
             }
         }

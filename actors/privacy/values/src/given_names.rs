@@ -2,6 +2,7 @@
 
 use std::sync::LazyLock;
 
+use aesp_records::is_among;
 use ahash::AHashSet;
 use unicode_normalization::UnicodeNormalization;
 
@@ -13,6 +14,13 @@ const MAX_ADDRESS_BYTES: usize = 256;
 const MIN_LETTERS: usize = 3;
 /// Frequent given names of many languages, without those that are also words or well-known places.
 const GIVEN_NAMES: &str = include_str!("given_names.txt");
+/// Frequent given names that are English words too, but that programs rarely give to a variable.
+#[rustfmt::skip]
+const ALSO_WORDS: [&str; 36] = [
+    "mark", "will", "grace", "rose", "frank", "jack", "hope", "joy", "dawn", "may", "april", "june", "rob", "sue", "guy", "holly", "ivy", "lily",
+    "daisy", "amber", "faith", "victor", "chase", "drew", "dean", "glen", "cliff", "carol", "heather", "hazel", "olive", "robin", "sandy", "penny",
+    "nick", "bob",
+];
 
 static GIVEN: LazyLock<AHashSet<&str>> = LazyLock::new(|| GIVEN_NAMES.split_ascii_whitespace().collect());
 
@@ -56,4 +64,9 @@ pub fn spells(address: &str, name: &str) -> bool {
 /// Returns a text's Latin letters, in lower case and without accents.
 pub fn letters(text: &str) -> String {
     text.nfd().filter(char::is_ascii_alphabetic).map(|letter| letter.to_ascii_lowercase()).collect()
+}
+
+/// Returns whether an everyday word is also a frequent given name.
+pub fn is_also_word(word: &str) -> bool {
+    is_among(&ALSO_WORDS, word)
 }

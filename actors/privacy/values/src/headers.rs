@@ -1,4 +1,4 @@
-//! Finds the credentials in the values of HTTP's `Authorization`, `Cookie` and `Set-Cookie` headers.
+//! Finds the credentials in the values of HTTP's `Authorization`, `Cookie` and `Set-Cookie` headers, and in files of cookies.
 
 use std::ops::Range;
 
@@ -70,6 +70,18 @@ pub fn session_cookies(header: &str) -> Vec<Range<usize>> {
         offset += pair.len() + 1;
     }
     values
+}
+
+/// Returns the value of a session's cookie in a line of curl's or Netscape's file of cookies, which has its name and value last.
+pub fn stored_cookie(line: &str) -> Vec<Range<usize>> {
+    let mut fields = line.rsplit('\t');
+    let value = fields.next().unwrap_or_default();
+    let name = fields.next().unwrap_or_default();
+    let has_expiry = fields.next().is_some_and(plausible::is_digits);
+    let has_flag = matches!(fields.next(), Some("TRUE" | "FALSE"));
+    let has_path = fields.next().is_some_and(|path| path.starts_with('/'));
+    let is_found = has_expiry && has_flag && has_path && is_credential(value) && is_session(name, value);
+    Vec::from_iter(is_found.then(|| line.len() - value.len()..line.len()))
 }
 
 fn is_session(name: &str, value: &str) -> bool {

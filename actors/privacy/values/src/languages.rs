@@ -51,7 +51,7 @@ pub static TRANSLATIONS: &[(&str, &str)] = &[
     ("card", "Kreditkarte|Kartennummer|Kreditkartennummer|carte bancaire|carte de crédit|numéro de carte|tarjeta|tarjeta de crédito|cartão|\
         cartão de crédito|carta di credito|numero carta|kaartnummer|numer karty|kortnummer|kart numarası|номер карты|カード番号|卡号|卡號|\
         카드번호"),
-    ("bank account", "Kontonummer|Kto-Nr|Konto-Nr|numéro de compte|N° de compte|N° compte|número de cuenta|número da conta|numero di conto|rekeningnummer|numer konta|\
+    ("bank account", "Kontonummer|Kto-Nr|Konto-Nr|numéro de compte|N° de compte|N° compte|RIB|número de cuenta|número da conta|numero di conto|rekeningnummer|numer konta|\
         hesap numarası|номер счёта|口座番号|银行账号|계좌번호"),
     ("passport", "Passnummer|passaporte|passaporto|paspoort|paszport|paszportu|pasaport|паспорт|паспорта|パスポート|旅券|护照|護照|여권"),
     ("national id", "Ausweisnummer|Ausweis-Nr|N° SS|Nº SS|No SS|Num SS|numéro SS|carte d'identité|cédula|documento de identidad|carta d'identità|dowód osobisty|dowodu osobistego|seguridad social|rodné číslo|CPR-nummer|\

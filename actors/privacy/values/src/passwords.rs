@@ -71,8 +71,21 @@ pub fn is_bytes(value: &Leaf<'_>) -> bool {
     is_literal && text[span].contains("\\x")
 }
 
+/// Returns whether a value under a password's key is a setting of another kind.
+pub(crate) fn is_other_setting(value: &str) -> bool {
+    lists_name_services(value) || is_rate(value)
+}
+
+/// Returns whether a text limits a rate: `5/m/user`, `10/hour`.
+fn is_rate(value: &str) -> bool {
+    let mut parts = value.split(['/', ',']);
+    let has_count = parts.next().is_some_and(|count| count.parse::<u16>().is_ok());
+    let unit = parts.next().unwrap_or_default().trim_start_matches(|sign: char| sign.is_ascii_digit());
+    has_count && ["s", "m", "h", "d", "sec", "second", "min", "minute", "hour", "day"].contains(&unit)
+}
+
 /// Returns whether a value is what `passwd:` has in `nsswitch.conf`.
-pub(crate) fn lists_name_services(value: &str) -> bool {
+fn lists_name_services(value: &str) -> bool {
     const SERVICES: [&str; 8] = ["files", "compat", "systemd", "sss", "ldap", "nis", "winbind", "db"];
     value.starts_with(['f', 'c', 's']) && value.split(' ').all(|word| SERVICES.contains(&word))
 }

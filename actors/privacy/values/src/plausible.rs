@@ -317,7 +317,7 @@ pub fn password(value: &str) -> bool {
     let is_other = (is_reference && !is_generated(value))
         || constant.is_some_and(|bits| bits.is_power_of_two() || bits <= 0xff)
         || is_link
-        || passwords::lists_name_services(value)
+        || passwords::is_other_setting(value)
         || is_escaped_reference
         || is_bracketed
         || is_crossed_out

@@ -50,6 +50,7 @@ const ADDRESS_VERBS: [&str; 8] = ["send", "sent", "ship", "shipped", "deliver", 
 const ENDINGS: [[&str; 2]; 8] = [
     ["St", "Street"], ["Rd", "Road"], ["Ave", "Avenue"], ["Ln", "Lane"], ["Dr", "Drive"], ["Blvd", "Boulevard"], ["Ct", "Court"], ["Pl", "Place"],
 ];
+const DIRECTIONS: [[&str; 2]; 4] = [["N", "North"], ["E", "East"], ["S", "South"], ["W", "West"]];
 /// A number before one of these counts it.
 #[rustfmt::skip]
 const UNITS: [&str; 18] = [
@@ -319,11 +320,21 @@ pub fn with_other_ending(street: &str) -> Option<String> {
         }
     }
     let (start, ending) = street.trim_end_matches('.').rsplit_once(' ')?;
-    let other = |pair: &[&'static str; 2]| {
-        Some(pair[1 - pair.iter().position(|one| one.eq_ignore_ascii_case(ending))?])
-    };
-    let other = ENDINGS.iter().find_map(other)?;
+    let other = other_of(&ENDINGS, ending)?;
     is_address(street).then(|| format!("{start} {other}"))
+}
+
+/// Returns a street with the direction after its number abbreviated, or the reverse: `9 N Ash Road` for `9 North Ash Road`.
+pub fn with_other_direction(street: &str) -> Option<String> {
+    let (number, rest) = street.split_once(' ')?;
+    let (direction, name) = rest.split_once(' ')?;
+    let other = other_of(&DIRECTIONS, direction.trim_end_matches('.'))?;
+    is_address(street).then(|| format!("{number} {other} {name}"))
+}
+
+/// Returns the other word of the pair that has this one.
+fn other_of(pairs: &[[&'static str; 2]], word: &str) -> Option<&'static str> {
+    pairs.iter().find_map(|pair| Some(pair[1 - pair.iter().position(|one| one.eq_ignore_ascii_case(word))?]))
 }
 
 /// Returns a street without the space before its house's number: `Lindenallee14`.

@@ -152,6 +152,8 @@ pub(super) static ROWS: &[Row] = &[
         .examples(&["Authorization: Token «{h12}»", "-H 'Authorization: Digest «user=\"a\", response=\"{h32}\"»' -v", "Authorization: Bearer $TOKEN", "Authorization: Bearer OAUTH2_TOKEN"]),
     row("HTTP_AUTHORIZATION", "", SECRET).at("cookie:").fields("cookie|cookie header").parts(headers::session_cookies)
         .examples(&["> Cookie: theme=dark; sid=«{a20}»; _ga=GA1.2.{d10}.{d10}", "Set-Cookie: shop=«{a32}»; Path=/; HttpOnly", "Cookie: session=<id>; lang=en"]),
+    row("HTTP_AUTHORIZATION", "", SECRET).at("true\t|false\t").parts(headers::stored_cookie)
+        .examples(&[".shop.example\tTRUE\t/\tFALSE\t0\tsessionid\t«{l32}»\n", "shop.example\tFALSE\t/\tTRUE\t1893456000\ttheme\tdark\n"]),
     // Passwords in URLs are found in `addresses`.
     PASSWORD.check(plausible::password).fields("password|passwd|dbpasswd|passwrd|pswd|pword|passphrase|passcode|password hash|pw hash|pwd hash|pass hash|passwd hash|password digest|security answer|secret answer|\
             db pass|database pass|smtp pass|mail pass|email pass|user pass|admin pass|root pass|ftp pass|ssh pass|sudo pass|become pass|vault pass|auth pass|login pass|mysql pass|\
@@ -195,9 +197,9 @@ pub(super) static ROWS: &[Row] = &[
     // It also means any key or code.
     PASSWORD.check(passwords::is_mixed).fields("clave").examples(&["clave: «Kx9trew22»", "clave: A1234-MX"]),
     GENERIC.check(plausible::secret).fields("secret|secret key|api key|access key|private key|signing key|encryption key|master key|account key|license key|\
-            access token|refresh token|auth token|api token|session token|id token|bearer token|bot token|client key data|session cookie|\
+            access token|refresh token|auth token|api token|session token|id token|bearer token|bot token|client key data|session cookie|erlang cookie|release cookie|\
             secret string|secure string|secret text|secret key base|preshared key|key material|identity token|registry token|jsessionid|phpsessid|asp.net sessionid|connect.sid")
-        .examples(&["client_secret: «{a20}»", "?api_key=«{h32}»&page=2", "api_key: YOUR_API_KEY"]),
+        .examples(&["client_secret: «{a20}»", "?api_key=«{h32}»&page=2", "RABBITMQ_ERLANG_COOKIE=«SWQOKODSQALRPCLNMEQG»", "api_key: YOUR_API_KEY"]),
     // PuTTY's file of a private key.
     GENERIC.at("private-lines: ").alone(0.95, r"Private-Lines: \d+\r?\n(?<v>(?:[A-Za-z0-9+/=]{4,64}\r?\n){0,63}[A-Za-z0-9+/=]{4,64})(?:\r?\n|$)")
         .examples(&["Private-Lines: 2\n«{a64}\n{a24}»\nPrivate-MAC: 00", "Private-Lines: 1\nPrivate-MAC: 00"]),

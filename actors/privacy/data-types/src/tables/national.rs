@@ -89,4 +89,6 @@ pub(super) static ROWS: &[Row] = &[
     id("NATIONAL_ID", "", r"\d\d \d{6} [A-Z] \d\d ?\d").fields("national id").examples(&["SV-Nummer: «12 040571 K 013»"]),
     id("TAX_ID", "a tax number", ANY_NUMBER).check(is_long).named("tax id|tax ref|taxpayer id|tax number|tax no|tax identification")
         .weak_fields("tin").examples(&["taxId=«12-3456789»", "tax: 123456"]),
+    // Mexico's. The key also has the numbers of standards.
+    id("TAX_ID", "", r"[A-Z&]{3,4}[ -]?\d{6}[ -]?[A-Z\d]{3}").named("rfc").examples(&["RFC: «GODE561231GR8»", "RFC: 5322"]),
 ];

@@ -355,7 +355,7 @@ impl<'d> Evidence<'d> {
             scope.attribute & HOLDS_NAMES != 0 || (outer.holds_names && scope.source == Source::Container);
         self.signs.note_member(scope.uses);
         if member.shape != Shape::Scalar {
-            self.signs.note_container(scope.uses);
+            self.signs.note_container(scope.uses, member.name());
         }
         outer.shows |= scope.attribute;
         outer.has_wrapped |= matches!(scope.source, Source::Wrapper | Source::Pair);

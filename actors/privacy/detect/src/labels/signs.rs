@@ -7,7 +7,9 @@ use aesp_data_types::{
     member_names::Uses,
 };
 
-use super::{MAX_LABEL_BYTES, NAMING, SENSITIVE, codings, documents, questions, records, web_keys};
+use super::{
+    COOKIES, HTTP_ONLY, MAX_LABEL_BYTES, NAMING, SENSITIVE, codings, documents, questions, records, web_keys,
+};
 
 /// Whether a document may have labels. Most have none, and need no pass for them.
 #[derive(Default)]
@@ -37,7 +39,8 @@ impl Signs {
     }
 
     #[inline]
-    pub(crate) fn note_container(&mut self, uses: Uses) {
+    pub(crate) fn note_container(&mut self, uses: Uses, name: &str) {
+        self.has_named_key |= name == COOKIES;
         self.has_kind_container |= uses.has(Uses::KIND);
     }
 
@@ -91,7 +94,7 @@ impl Signs {
     /// Notes a member that is `true` or `false`.
     #[inline]
     pub(crate) fn note_flag(&mut self, name: &str) {
-        self.has_named_key |= name == SENSITIVE;
+        self.has_named_key |= matches!(name, SENSITIVE | HTTP_ONLY);
     }
 
     /// Notes the value of a member `code`.

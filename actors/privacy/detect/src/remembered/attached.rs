@@ -3,7 +3,7 @@
 use std::ops::Range;
 
 use aesp_fingerprint::next_part;
-use aesp_values::everyday;
+use aesp_values::{everyday, file_names::is_in_file_name, given_names::is_also_word};
 
 use super::{PERSON, Remembered};
 use crate::{Error, error::Budget};
@@ -44,7 +44,9 @@ impl Remembered {
             let given = before.rsplit(is_outside).next().unwrap_or_default();
             let surname = after.split(is_outside).next().unwrap_or_default();
             // Programs join everyday words too: `max_price`.
-            let is_given = || everyday::is_distinctive(given) && self.is_hidden_name(given);
+            let is_login = || text[sign..].starts_with('.') || is_in_file_name(&text[sign..]);
+            let is_telling = || everyday::is_distinctive(given) || (is_also_word(given) && is_login());
+            let is_given = || is_telling() && self.is_hidden_name(given);
             if !surname.is_empty() && is_given() && self.is_name_in_cell(surname) {
                 found(sign - given.len()..sign, PERSON);
                 found(sign + 1..sign + 1 + surname.len(), PERSON);

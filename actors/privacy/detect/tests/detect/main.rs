@@ -73,6 +73,7 @@ mod sparse_tables;
 mod split_keys;
 mod structures;
 mod tenants;
+mod typeset;
 mod unkeyed;
 mod unlisted;
 mod unmarked_labels;

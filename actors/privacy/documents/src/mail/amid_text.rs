@@ -21,10 +21,10 @@ const QUOTES: [&str; 3] = ["\\\"", "\"", "&quot;"];
 const WROTE: [&str; 7] = ["wrote", "writes", "a écrit", "escribió", "escreveu", "ha scritto", "schrieb"];
 /// Words that stand before a name, and may be capitalised.
 #[rustfmt::skip]
-const BEFORE_NAMES: [&str; 38] = [
+const BEFORE_NAMES: [&str; 41] = [
     "am", "pm", "a.m.", "p.m.", "utc", "gmt", "cet", "cest", "est", "edt", "pst", "pdt", "uhr", "schrieb", "copyright", "author", "authors",
     "maintainer", "by", "from", "to", "cc", "and", "contact", "email", "e-mail", "mail", "ask", "call", "see", "send", "write", "please",
-    "thanks", "dear", "hi", "hello", "regards",
+    "thanks", "dear", "hi", "hello", "regards", "id", "message-id", "msgid",
 ];
 
 /// Writes each `Ada Byron <ada@example.org>` in a range.

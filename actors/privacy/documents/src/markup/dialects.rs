@@ -1,4 +1,4 @@
-//! The names by which SAML, CDA and property lists mean standard keys.
+//! The names by which SAML, CDA, JMeter and property lists mean standard keys.
 
 use std::ops::Range;
 
@@ -9,6 +9,8 @@ const SSN_ROOT: &str = "2.16.840.1.113883.4.1";
 /// The elements that follow a `<key>` in a property list.
 pub(super) const PROPERTY_LIST_TYPES: [&str; 7] =
     ["string", "integer", "real", "date", "data", "dict", "array"];
+/// An argument of JMeter has fewer children.
+const MAX_PROPERTIES: usize = 16;
 
 /// A value whose key the dialect implies.
 pub(super) struct Implied {
@@ -52,6 +54,16 @@ pub(super) fn clinical(tree: &Tree<'_>, node: &Node<'_>, parent: &Node<'_>) -> O
         }
         _ => None,
     }
+}
+
+/// Returns the sibling that names the value of an argument or a header in a test plan of JMeter.
+pub(super) fn naming_property(tree: &Tree<'_>, node: &Node<'_>, siblings: &[usize]) -> Option<usize> {
+    if node.tag != "stringProp" || siblings.len() > MAX_PROPERTIES {
+        return None;
+    }
+    let kind = tree.attribute_text(node, "name")?.strip_suffix(".value")?;
+    let names_kind = |name: &str| name.strip_suffix(".name") == Some(kind);
+    siblings.iter().copied().find(|index| tree.attribute_text(&tree.nodes[*index], "name").is_some_and(names_kind))
 }
 
 /// Returns whether an element declares or documents a field, and holds no data: XSD, XSLT, and the comments of .NET.

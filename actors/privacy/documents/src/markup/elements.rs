@@ -118,6 +118,7 @@ impl<'t> Elements<'_, 't, '_> {
             }
             let holds_value = node.is_named(&VALUES) || tree.nodes[parent].is_named(&WRAPPERS);
             let given = preceding_key.take().or(if holds_value { label } else { None });
+            let given = given.or_else(|| self.short_text(dialects::naming_property(tree, node, siblings)?));
             let member = self.member(index, parent, given);
             let is_record = member.value.is_empty() && !member.wraps_value;
             if list_key.take_if(|key| !is_record || *key != member.key).is_some() {

@@ -4,11 +4,28 @@ use std::ops::Range;
 
 use aesp_record_model::{Container, Input, Records};
 
-use super::{shape, slice::Slice, table::Cell};
+use super::{
+    shape,
+    slice::Slice,
+    table::{Cell, Table},
+};
 
 const FOOTER: &str = "\nName: ";
 /// A longer number may be the column's own value, such as a postcode.
 const MAX_COUNT_DIGITS: usize = 3;
+/// A longer number may be a phone's or an account's.
+const MAX_TOTAL_DIGITS: usize = 7;
+
+/// Returns whether a table is a series with a count for each column of a frame, as `count()` and `nunique()` print it.
+pub(super) fn has_counts(table: &Table<'_>, text: &str) -> bool {
+    let is_footer = |rest: &str| rest.trim_ascii_start().starts_with("dtype: int64");
+    let is_count =
+        |cell: &Cell<'_>| cell.text().len() <= MAX_TOTAL_DIGITS && cell.text().parse::<u32>().is_ok();
+    let mut rows = std::iter::once(&table.header).chain(&table.rows);
+    table.width() == 2
+        && is_footer(&text[table.span().end..])
+        && rows.all(|row| row.cells.get(1).is_some_and(is_count))
+}
 
 /// Adds the values of each series with a known name or label, but for a row that is one of the `tables`. Returns their ranges.
 pub(super) fn read<'t>(

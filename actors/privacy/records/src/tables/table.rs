@@ -298,10 +298,8 @@ impl<'t> Table<'t> {
             && self.keys.iter().any(|key| shape::is_key_heading(key))
             && self.keys.iter().any(|key| shape::is_value_heading(key));
         has_names
-            || self
-                .keys
-                .iter()
-                .enumerate()
-                .any(|(column, key)| shape::is_type_heading(key) && has_field(column))
+            || self.keys.iter().enumerate().any(|(column, key)| {
+                (shape::is_type_heading(key) || key.eq_ignore_ascii_case("label")) && has_field(column)
+            })
     }
 }

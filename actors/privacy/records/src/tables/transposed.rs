@@ -20,6 +20,12 @@ const DESCRIBING_HEADINGS: [&str; 26] = [
     "filled",
 ];
 
+/// Headings of columns that have the settings of one system.
+#[rustfmt::skip]
+const STAGES: [&str; 12] = ["current", "local", "dev", "development", "test", "qa", "uat", "stage", "staging", "prod", "production", "live"];
+/// Headings of columns beside those that have no settings.
+const REMARKS: [&str; 6] = ["note", "notes", "comment", "comments", "owner", "source"];
+
 /// The key of a column's own heading. It names no field, so the heading counts only if it is evidently a person's name.
 const HEADING: &str = "heading";
 
@@ -42,8 +48,14 @@ impl<'a, 't> Transposed<'a, 't> {
         let (corner, headings) = table.keys.split_first()?;
         let has_key =
             |row: &&Row<'_>| row.cells.first().is_some_and(|cell| shape::is_key(&cell.key(), vocabulary));
-        if headings.iter().any(|heading| shape::is_value_heading(heading)) {
-            let mut is_record: Vec<_> = table.keys.iter().map(|key| shape::is_value_heading(key)).collect();
+        let has_values = |heading: &str| {
+            shape::is_value_heading(heading) || (is_among(&STAGES, heading) && shape::is_key_heading(corner))
+        };
+        if headings.iter().any(|heading| has_values(heading)) {
+            let has_stages = !headings.iter().any(|heading| shape::is_value_heading(heading));
+            let is_other_stage = |key: &str| has_stages && !describes_fields(key) && !is_among(&REMARKS, key);
+            let mut is_record: Vec<_> =
+                table.keys.iter().map(|key| has_values(key) || is_other_stage(key)).collect();
             is_record[0] = false;
             let has_keys = table.rows.iter().any(|row| has_key(&row));
             return has_keys.then_some(Self { table, is_record, is_headless: false });

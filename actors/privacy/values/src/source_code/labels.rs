@@ -9,11 +9,11 @@ use super::{
 
 /// Casts, validation rules, kinds of input, and the labels of translated forms.
 #[rustfmt::skip]
-const TERMS: [&str; 39] = [
+const TERMS: [&str; 40] = [
     "hashed", "encrypted", "hidden", "required", "nullable", "confirmed", "sometimes", "text", "function", "symbol", "tel", "email", "asc",
     "desc", "current-password", "new-password", "given-name", "family-name", "street-address", "password", "passwd", "pwd", "first name",
     "last name", "surname", "passwort", "kennwort", "mot de passe", "contraseña", "senha", "wachtwoord", "vorname", "nachname", "prénom",
-    "nom", "nombre", "apellido", "apellidos", "cls",
+    "nom", "nombre", "apellido", "apellidos", "cls", "lock",
 ];
 /// Validation rules that take an argument. Source: Laravel's "Available Validation Rules".
 #[rustfmt::skip]
@@ -98,7 +98,8 @@ fn is_caption(key: &[&str], value: &str) -> bool {
 /// Returns whether a constant numbers a flag or a request: `IOC_ADD_ENCRYPTION_KEY = 3226494487`.
 fn is_flag(key: &str, words: &[&str], value: &str) -> bool {
     let is_request = is_constant(key) && words.last().is_some_and(|last| is_among(&FLAG_WORDS, last));
-    let is_variant = words.len() > 3 && key.ends_with("Password");
+    let is_event = words.len() > 2 && words[words.len() - 2].ends_with("ed");
+    let is_variant = (words.len() > 3 || is_event) && key.ends_with("Password");
     (is_request && value.parse::<u32>().is_ok()) || (is_variant && value.parse::<u16>().is_ok())
 }
 

@@ -42,11 +42,18 @@ pub(super) fn is_code(key: &str, value: &str) -> bool {
         && !is_respelled(value)
         && (is_type(value)
             || is_call(value)
+            || ends_placeholder(value)
             || is_operation(value)
             || is_named_constant(key, value)
             || is_alias(key, value)
             || is_named_type(key, value)
             || is_variable(key, value))
+}
+
+/// Returns whether a text is the format that ends a placeholder, as after the colon of `{token:s}`.
+fn ends_placeholder(text: &str) -> bool {
+    let kind = text.trim_start_matches(|sign: char| sign.is_ascii_digit() || "<>^.".contains(sign));
+    kind.strip_prefix("s}").is_some_and(|rest| rest.is_empty() || rest.starts_with(['{', ' ', '"', '\'']))
 }
 
 /// Returns whether a text is a constant or a type, such as `None`, `&str`, `str | None`, `Option<String>` or `varchar(40) NOT NULL`.
