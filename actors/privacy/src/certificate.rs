@@ -58,7 +58,11 @@ const REMAINS: [(&str, &str); 17] = [
         "texts that people typed and that are stored outside the audit log, such as the reasons of legal holds, erasures, approvals and access \
          requests, the notes of incidents, and what was written about a consent",
     ),
-    ("approvals", "values that an agent wrote in clear into a call that needed approval"),
+    (
+        "approvals",
+        "values that an agent wrote in clear into a call that needed approval, and the parts of values that approvers were shown for its \
+         tokens: an e-mail address's first letter and domain, and the last four characters of other values",
+    ),
     (
         "other_identifiers",
         "data that the Host holds only under another identifier of the subject, or another form of a phone number, such as the stored outcome or \

@@ -11,6 +11,7 @@ use crate::{
     pasted::kept_spelling,
     subject::next_session,
     tokens::{self, TokenRow},
+    warnings::is_full_name,
 };
 
 /// How many sessions one transaction searches.
@@ -88,14 +89,15 @@ impl SubjectName {
                 return Err(Error::invalid(message).remedy(remedy));
             }
         };
-        Err(Error::new(ErrorCode::NotFound, format!("the token {token} names no subject: {cause}"))
-            .remedy("give the subject's identifier instead"))
+        Err(Error::new(ErrorCode::NotFound, format!("the token {token} names no subject: {cause}")).remedy(
+            "give the subject's identifier instead, or the subject id that aesp privacy request list shows",
+        ))
     }
 
     /// Checks that a legal hold on this name, whose id is `subject`, would cover a person. It may be placed before her first call.
     ///
     /// # Errors
-    /// `INVALID_REQUEST` for a token of a value that is no identifier, or an identifier amid other text; the store's.
+    /// `INVALID_REQUEST` for a token of a value that is no identifier, a name, or an identifier amid other text; the store's.
     pub async fn check_can_be_held(
         &self,
         store: &Store,
@@ -107,6 +109,7 @@ impl SubjectName {
             None if has_other_text(self.identifier.trim()) => {
                 "the subject is not an identifier alone".to_owned()
             }
+            None if is_full_name(self.identifier.trim()) => "a person's name is no identifier".to_owned(),
             None => return Ok(()),
         };
         if has_session(store, tenant, subject).await? {

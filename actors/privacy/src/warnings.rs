@@ -30,8 +30,7 @@ const REVIEW: &str = "Review needs_review before you pass the export on. It has 
 pub fn identifier_warning(named: &str) -> Option<String> {
     let plain = crate::pasted::plain(named);
     let named = plain.trim();
-    let is_name_letter = |letter: char| letter.is_alphabetic() || " -.,'’".contains(letter);
-    if named.contains(' ') && named.chars().all(is_name_letter) {
+    if is_full_name(named) {
         return Some(NAME.to_owned());
     }
     let other = other_phone_form(named)?;
@@ -42,6 +41,11 @@ pub fn identifier_warning(named: &str) -> Option<String> {
         warning.push_str(&format!(" If tools write it both with and without (0), also try {spelling}."));
     }
     Some(warning)
+}
+
+/// Returns whether a subject is named by several words, as no identifier is.
+pub(crate) fn is_full_name(named: &str) -> bool {
+    named.contains(' ') && named.chars().all(|letter| letter.is_alphabetic() || " -.,'’".contains(letter))
 }
 
 fn other_phone_form(named: &str) -> Option<String> {

@@ -22,7 +22,8 @@ const NAMES: [(Uses, &str); 18] = [
     (
         Uses::VALUE,
         "value|values|val|v|answer|answers|answer text|response text|from string|to string|value string|value date|value text|\
-         value str|value num|value number|value int|attribute text|attribute date|field data",
+         value str|value num|value number|value int|attribute text|attribute date|field data|sample|samples|sample value|sample values|\
+         example values|top values|most common vals",
     ),
     (Uses::TEXT, "text|content|input|response|expected|actual|data"),
     (

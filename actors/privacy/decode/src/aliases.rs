@@ -9,6 +9,7 @@ use crate::expressions::{MAX_BYTES, is_in_name, shown_columns};
 /// The words after which a list of columns begins, and those before which it ends.
 const OPENERS: [&str; 2] = ["select", "returning"];
 const CLOSERS: [&str; 7] = ["from", "into", "where", "union", "except", "intersect", "limit"];
+const OBJECTS: [&str; 4] = ["json_object", "jsonb_object", "json_build_object", "jsonb_build_object"];
 const MODIFIERS: [&str; 2] = ["distinct", "all"];
 
 /// A column of a query's result.
@@ -85,7 +86,7 @@ impl Item {
         let is_renamed =
             has_name && expression.ends_with(|last: char| is_in_name(last) || ")'\"`]".contains(last));
         let is_column = has_name && (expression.is_empty() || expression.ends_with('.'));
-        let results = results(selected(if is_renamed { expression } else { whole }));
+        let results = results(without_window(selected(if is_renamed { expression } else { whole })));
         let columns = results.into_iter().flat_map(shown_columns).collect();
         Alias { name: if is_renamed || is_column { name } else { "" }, columns }
     }
@@ -126,6 +127,49 @@ fn selected(expression: &str) -> &str {
         }
         _ => expression,
     }
+}
+
+/// Returns a call without the clauses that choose and order its rows: `FILTER (…)`, `OVER (…)`, `WITHIN GROUP (…)`.
+fn without_window(expression: &str) -> &str {
+    let mut depth = 0_usize;
+    for token in (Tokens { query: expression, at: 0 }) {
+        let word = &expression[token.clone()];
+        let call = expression[..token.start].trim_end();
+        if depth == 0 && is_among(&["filter", "over", "within"], word) && call.ends_with(')') {
+            return call;
+        }
+        depth = (depth + usize::from(word == "(")).saturating_sub(usize::from(word == ")"));
+    }
+    expression
+}
+
+/// Returns the members of the objects that a query builds: `json_object('who', last_name)`.
+fn members_in(query: &str) -> Vec<Alias<'_>> {
+    let mut members = Vec::new();
+    // For each open bracket that builds an object, where its arguments begin.
+    let mut calls: Vec<Option<Vec<usize>>> = Vec::new();
+    let mut previous = "";
+    for token in (Tokens { query, at: 0 }) {
+        let word = &query[token.clone()];
+        if let ("," | ")", Some(Some(starts))) = (word, calls.last_mut()) {
+            if let [.., name, value] = starts[..]
+                && starts.len().is_multiple_of(2)
+                && token.start - name <= MAX_BYTES
+            {
+                let columns = shown_columns(query[value..token.start].trim());
+                members
+                    .push(Alias { name: query[name..value - 1].trim().trim_matches(['\'', '"']), columns });
+            }
+            starts.push(token.end);
+        }
+        match word {
+            "(" => calls.push(is_among(&OBJECTS, previous).then(|| vec![token.end])),
+            ")" => _ = calls.pop(),
+            _ => {}
+        }
+        previous = word;
+    }
+    members
 }
 
 /// Returns the branches of an expression if it is a `CASE` or an `IIF`, and else all of it.
@@ -182,5 +226,6 @@ pub fn aliases_in(query: &str) -> Vec<Alias<'_>> {
         }
     }
     aliases.extend(open.end_item(query));
+    aliases.extend(members_in(query));
     aliases
 }

@@ -5,11 +5,12 @@ use aesp_records::{SQL_TYPES, is_among, is_cast};
 pub(crate) const MAX_BYTES: usize = 256;
 /// Functions whose result shows their argument.
 #[rustfmt::skip]
-const FUNCTIONS: [&str; 46] = [
+const FUNCTIONS: [&str; 56] = [
     "cast", "try_cast", "safe_cast", "convert", "coalesce", "ifnull", "isnull", "nullif", "nvl", "iif", "if", "lower", "upper", "initcap", "trim",
     "ltrim", "rtrim", "btrim", "substr", "substring", "left", "right", "lpad", "rpad", "replace", "concat", "concat_ws", "printf", "format",
     "quote", "min", "max", "any_value", "group_concat", "string_agg", "array_agg", "listagg", "date", "strftime", "to_char", "date_format", "distinct",
-    "json_group_array", "json_group_object", "json_agg", "json_arrayagg",
+    "json_group_array", "json_group_object", "json_agg", "json_arrayagg", "jsonb_agg", "json_array", "first_value", "last_value", "nth_value",
+    "lag", "lead", "first", "last", "arg_max",
 ];
 
 const CONDITIONS: [&str; 8] = ["case", "if", "iif", "is", "like", "in", "between", "over"];

@@ -33,6 +33,7 @@ mod sections;
 pub(crate) mod short_forms;
 mod text_records;
 mod titles;
+mod translations;
 mod typed_records;
 mod unkeyed;
 mod unlisted;

@@ -54,11 +54,11 @@ impl<'a> Slots<'a> {
         let index = self.findings.partition_point(|other| other.span.start < finding.span.start);
         let slot = self.found.get_or_init(|| self.read()).get(index).copied().unwrap_or(Slot::Plain);
         let is_new_piece = slot == Slot::Plain && finding.depth == 1 && is_in(&NEW_TEXTS, finding);
-        if is_new_piece && !self.is_replaced(finding, slot) {
-            *self.by_path.get_or_init(|| self.by_path())
-        } else {
-            slot
-        }
+        let by_path = || *self.by_path.get_or_init(|| self.by_path());
+        // A table of one column has no delimiter that shows its format.
+        let is_in_column =
+            slot == Slot::Plain && finding.pointer == "/content" && matches!(by_path(), Slot::InCell(_));
+        if is_in_column || (is_new_piece && !self.is_replaced(finding, slot)) { by_path() } else { slot }
     }
 
     fn by_path(&self) -> Slot {
@@ -157,6 +157,16 @@ mod tests {
         let found: Vec<_> = findings.iter().map(|finding| slots.of(finding)).collect();
         let in_sql = Slot::SqlString('\'');
         assert_eq!(found, [Slot::Plain, in_sql, in_sql, Slot::Plain, Slot::Cell(',')]);
+    }
+
+    #[test]
+    fn a_file_of_one_column_is_a_table_by_its_name() {
+        for (path, slot) in [("a.csv", Slot::InCell(',')), ("a.txt", Slot::Plain)] {
+            let content = "label\n<LOCATION_0123456789abcdef>\n";
+            let json = json!({ "path": path, "content": content }).to_string().into_bytes();
+            let findings = Detector::builtin().scan(&json, &Hints::default()).unwrap();
+            assert_eq!(Slots::new(&json, &findings).of(&findings[0]), slot);
+        }
     }
 
     #[test]

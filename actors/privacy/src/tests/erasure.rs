@@ -259,6 +259,7 @@ async fn a_hold_that_would_protect_nothing_is_refused() {
         (tokens["last_name"].as_str().unwrap(), false),
         ("Ada Byron <ada@example.org>", false),
         ("mailto:ada@example.org", false),
+        ("Ada Byron", false),
         (tokens["email"].as_str().unwrap(), true),
         ("not.seen.yet@example.org", true),
         (PHONE, true),

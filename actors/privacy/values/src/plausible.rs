@@ -380,7 +380,9 @@ pub fn password_not_path(value: &str) -> bool {
 
 /// For prose, where the next word may be any word.
 pub fn password_not_word(value: &str) -> bool {
-    password(value) && value.contains(|sign: char| sign.is_ascii_digit() || "!@#$%^&*_".contains(sign))
+    let without_stars = if value.starts_with('*') { value.trim_matches('*') } else { value };
+    password(value)
+        && without_stars.contains(|sign: char| sign.is_ascii_digit() || "!@#$%^&*_".contains(sign))
 }
 
 /// For `pass`, which also counts tests and names a compiler's stages.

@@ -192,7 +192,7 @@ impl Hold {
         match self {
             Self::Place { principal, subject, from, to, reason } => {
                 if let Some(warning) = aesp_privacy::identifier_warning(&subject) {
-                    ctx.console.note(&warning)?;
+                    ctx.warnings.show(&warning);
                 }
                 let is_on_subject = !subject.is_empty();
                 let request = v1::PlaceLegalHoldRequest {

@@ -91,11 +91,10 @@ pub(crate) struct Verify {
     subject: Option<String>,
 }
 
-fn warn(ctx: &Context, warnings: impl IntoIterator<Item = String>) -> Result<(), Failure> {
+fn warn(ctx: &Context, warnings: impl IntoIterator<Item = String>) {
     for warning in warnings {
-        ctx.console.note(&warning)?;
+        ctx.warnings.show(&warning);
     }
-    Ok(())
 }
 
 impl Request {
@@ -104,7 +103,7 @@ impl Request {
         let tenant_id = ctx.tenant();
         let answer = match self {
             Self::Open { kind, subject, received, due } => {
-                warn(ctx, identifier_warning(&subject))?;
+                warn(ctx, identifier_warning(&subject));
                 let kind = match kind {
                     Kind::Export => SubjectRequestKind::Export,
                     Kind::Erase => SubjectRequestKind::Erase,
@@ -187,7 +186,8 @@ impl Export {
             "needs_review": to_review,
         });
         output.write(ctx, &export, counts)?;
-        warn(ctx, warnings)
+        warn(ctx, warnings);
+        Ok(())
     }
 }
 
@@ -213,7 +213,8 @@ impl Erase {
             summary["kept_for_holds"] = statement["kept_for_holds"].clone();
         }
         output.write(ctx, &certificate, summary)?;
-        warn(ctx, erasure_warnings(&self.subject, statement))
+        warn(ctx, erasure_warnings(&self.subject, statement));
+        Ok(())
     }
 }
 

@@ -9,7 +9,7 @@ use crate::rule::is_among;
 
 /// Through how many subqueries a column is followed.
 const MAX_RENAMINGS: usize = 4;
-/// The members around a result's rows. With a column's type they would be masked themselves.
+/// The members around a result's rows. With a column's type they would be masked themselves, so they are aliases only inside a text.
 #[rustfmt::skip]
 const ENVELOPE: [&str; 14] = [
     "type", "text", "content", "structuredcontent", "resource", "uri", "mimetype", "blob", "result", "results", "data", "rows", "columns", "fields",
@@ -27,9 +27,7 @@ impl Keys {
                 let own = || self.is_sensitive(column).then(|| (*column).to_owned());
                 found.get(&column.to_lowercase()).cloned().or_else(own)
             });
-            if let Some(column) = column
-                && !is_among(&ENVELOPE, &name)
-            {
+            if let Some(column) = column {
                 found.entry(name).or_insert(column);
             }
         }
@@ -68,9 +66,20 @@ impl Keys {
         if self.aliases.is_empty() {
             return None;
         }
-        let column = self.aliases.get(&str::from_utf8(key).ok()?.to_lowercase())?;
+        let key = str::from_utf8(key).ok()?;
+        if is_among(&ENVELOPE, key) { None } else { self.read_inner_alias(key) }
+    }
+
+    /// Returns what a query has made of the key of a value inside a result's text, where it can't be one of the result's own members.
+    #[inline]
+    #[must_use]
+    pub fn read_inner_alias(&self, key: &str) -> Option<Key<'_>> {
+        if self.aliases.is_empty() {
+            return None;
+        }
+        let column = self.aliases.get(&key.to_lowercase())?;
         let column = self.read_name(column.as_bytes());
-        let is_third_party = column.is_third_party || self.read_name(key).is_third_party;
+        let is_third_party = column.is_third_party || self.read_name(key.as_bytes()).is_third_party;
         Some(Key { is_third_party, ..column })
     }
 }

@@ -25,7 +25,13 @@ impl<'d> Evidence<'d> {
     /// Returns a value's key, without its types if the value only names one.
     #[inline]
     pub(super) fn key_for(&self, scope: &Scope<'d>, leaf: &Leaf<'_>) -> Key<'d> {
-        if scope.key.is_field() { self.field_for(scope, leaf) } else { scope.key }
+        if scope.key.is_field() {
+            self.field_for(scope, leaf)
+        } else if leaf.within.is_some() {
+            self.detector.keys.read_inner_alias(leaf.name()).unwrap_or(scope.key)
+        } else {
+            scope.key
+        }
     }
 
     fn field_for(&self, scope: &Scope<'d>, leaf: &Leaf<'_>) -> Key<'d> {

@@ -5,6 +5,7 @@ mod about_fields;
 mod allowed;
 mod ambiguous;
 mod answers;
+mod applications;
 mod awkward_notes;
 mod blobs;
 mod characters;

@@ -26,6 +26,10 @@ fn an_alias_is_found_however_it_is_written() {
         "last_name + ' ' + first_name AS who",
         "group_concat(last_name, ', ') who",
         "json_group_object(id, last_name) who",
+        "max(last_name) FILTER (WHERE fax IS NULL) who",
+        "first_value(last_name) OVER (PARTITION BY city ORDER BY id) AS who",
+        "listagg(last_name, ',') WITHIN GROUP (ORDER BY id) who",
+        "json_object('n', count(*), 'who', upper(c.last_name))",
         "CASE WHEN dob IS NULL THEN 'n/a' ELSE upper(last_name) END AS who",
         "case kind when 1 then last_name end who",
         "iif(coalesce(dob, 0) = 0, 'n/a', last_name) who",
@@ -50,7 +54,7 @@ fn what_shows_no_sensitive_value_is_no_alias() {
         "SELECT max(dob) - min(dob) AS spread FROM c",
         "SELECT p.name AS product, last_name, c.dob, last_name AS surname FROM c",
         "SELECT 'last_name AS who' AS label FROM last_name who",
-        "SELECT last_name AS text, dob AS type FROM c",
+        "SELECT count(phone) FILTER (WHERE dob IS NULL) AS n, row_number() OVER (ORDER BY last_name) AS r FROM c",
         "SELECT last_name FROM c UNION SELECT dob FROM c",
         "SELECT company FROM s; SELECT last_name FROM c",
         "Please select the phone number, and the password field",
@@ -69,6 +73,19 @@ fn the_answer_is_judged_by_the_columns_own_names() {
             r#""[{'customer': '«PERSON Halvorsen»', 'label': '«PASSWORD sunshine»', 'spent': 94607}]""#,
             r#""customer|d\n«PERSON Halvorsen»|«DATE_OF_BIRTH 1981-01-02»\n""#,
             r#"{"rows":[{"name":"«PERSON Halvorsen»"}],"fields":[{"name":"name"},{"name":"id"}]}"#,
+        ],
+        |json| mask_with(&detector, json, &Hints::default()),
+    );
+}
+
+#[test]
+fn an_alias_that_a_result_uses_itself_counts_only_inside_its_text() {
+    let builtin = Detector::builtin();
+    let detector = builtin.with_aliases(&builtin.aliases_in("SELECT last_name AS text, dob AS type FROM c"));
+    check_marked(
+        &[
+            r#"{"content":[{"type":"text","text":"[{'text': '«PERSON Halvorsen»', 'type': '«DATE_OF_BIRTH 1981-01-02»'}]"}]}"#,
+            r#"{"content":[{"type":"text","text":"[{\"text\": \"«PERSON Halvorsen»\"}]"},{"type":"text","text":"Done"}]}"#,
         ],
         |json| mask_with(&detector, json, &Hints::default()),
     );

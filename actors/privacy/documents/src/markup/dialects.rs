@@ -63,7 +63,10 @@ pub(super) fn naming_property(tree: &Tree<'_>, node: &Node<'_>, siblings: &[usiz
     }
     let kind = tree.attribute_text(node, "name")?.strip_suffix(".value")?;
     let names_kind = |name: &str| name.strip_suffix(".name") == Some(kind);
-    siblings.iter().copied().find(|index| tree.attribute_text(&tree.nodes[*index], "name").is_some_and(names_kind))
+    siblings
+        .iter()
+        .copied()
+        .find(|index| tree.attribute_text(&tree.nodes[*index], "name").is_some_and(names_kind))
 }
 
 /// Returns whether an element declares or documents a field, and holds no data: XSD, XSLT, and the comments of .NET.

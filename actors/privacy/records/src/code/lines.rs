@@ -68,6 +68,7 @@ fn by_first_sign(line: &str, last: u8) -> Line {
         [b'#', b'!', b'/', ..] if line.contains("sh") => Line::Code(Language::Shell),
         [b'#', b'[', ..] | [b'#', b'!', b'[', ..] | [b'/', b'/', b'!', ..] => Line::Code(Language::Rust),
         [b'#', ..] if begins(&["#!/", "#include", "#define", "#if", "#endif", "#pragma"]) => CODE,
+        [b'#', ..] if begins(&["# frozen_string_literal:", "# typed:"]) => CODE,
         [b'<', b'?', b'p', b'h', b'p', ..] => Line::Code(Language::Php),
         [b'/', b'/' | b'*', ..] | [b'"', b'"', b'"', ..] | [b'\'', b'\'', b'\'', ..] => Line::Comment,
         [b'#' | b'*', ..] | [b'-', b'-', b' ', ..] => Line::Either,
@@ -120,6 +121,14 @@ fn by_keyword(word: &str, rest: &str, last: u8) -> Option<Line> {
             "{",
             "*",
         ]),
+        "public" | "private" | "internal" if declares_type(after) => true,
+        // Ruby's.
+        "module" | "include" | "extend" if is_constant_path(after, word == "module") => true,
+        "get" | "post" | "put" | "patch" | "delete" | "match" if begins(&["\"/", "'/"]) => true,
+        _ if word.contains('_') && matches!(rest.as_bytes(), [b' ', b':', b'a'..=b'z', ..]) => {
+            !after.contains(char::is_numeric)
+        }
+        "class" if after.split_once(" < ").is_some_and(|(name, _)| is_constant_path(name, true)) => true,
         "data" | "case" | "sealed" if begins(&["class "]) => after.contains(['(', '{']),
         "resource" | "variable" | "provider" | "module" | "data" | "output" => {
             begins(&["\""]) && after.contains('{')
@@ -156,6 +165,22 @@ fn by_keyword(word: &str, rest: &str, last: u8) -> Option<Line> {
         _ => false,
     };
     is_code.then_some(CODE)
+}
+
+/// Returns whether what follows a modifier declares a type: `class Buyer : Entity`.
+fn declares_type(rest: &str) -> bool {
+    let mut words = rest
+        .split(' ')
+        .skip_while(|word| matches!(*word, "static" | "sealed" | "abstract" | "partial" | "final"));
+    matches!(words.next(), Some("class" | "interface" | "record" | "struct" | "enum"))
+        && words.next().is_some_and(|name| name.starts_with(char::is_uppercase))
+}
+
+/// Returns whether a text is like `ActiveSupport::Concern`, or one such word if that is enough.
+fn is_constant_path(text: &str, may_be_word: bool) -> bool {
+    text.starts_with(char::is_uppercase)
+        && (may_be_word || text.contains("::"))
+        && text.bytes().all(|byte| is_word_byte(byte) || byte == b':')
 }
 
 /// Returns whether what follows a keyword is no sentence.
@@ -302,6 +327,7 @@ fn by_end(line: &str, last: u8) -> Line {
     match last {
         b'{' if !is_sized && (line.ends_with(") {") || line.ends_with("=> {")) => CODE,
         b';' if line.ends_with(");") || is_declaration() => CODE,
+        b'|' if line.contains(" do |") => CODE,
         b'{' | b'(' | b'[' => Line::Either,
         b',' | b';' if line.matches([',', ';']).count() == 1 && !line.contains('=') => Line::Either,
         _ => Line::Data,

@@ -173,6 +173,10 @@ impl<'t> Reader<'t, '_, '_> {
                 ";" => return self.semicolon(token.end),
                 "=" | ":=" if self.unpack(token.end - 1) => {}
                 ":" if self.is_symbol(token.end) => return,
+                "<" if self.opens_element(token.start) => {
+                    self.frame.end_statement();
+                    self.nesting.restart(token.start);
+                }
                 // Between the parts of a string.
                 "+" if self.frame.clause.is_direct => {}
                 _ => self.frame.clause.sign(spelled, self.language, |key| self.input.vocabulary.knows(key)),
@@ -186,6 +190,12 @@ impl<'t> Reader<'t, '_, '_> {
         let bytes = self.input.text.as_bytes();
         matches!(bytes[..at], [.., b' ' | b'(' | b'[' | b'{' | b',', b':'])
             && bytes.get(at).is_some_and(u8::is_ascii_alphabetic)
+    }
+
+    /// Returns whether the `<` at an offset begins an element of JSX after another, whose attributes are a record of their own.
+    fn opens_element(&self, at: usize) -> bool {
+        let (before, rest) = self.input.text.split_at(at);
+        rest[1..].starts_with(char::is_alphabetic) && before.trim_ascii_end().ends_with(['>', '}'])
     }
 
     fn line_break(&mut self, next_line: usize) {
@@ -290,6 +300,8 @@ impl<'t> Reader<'t, '_, '_> {
         let may_be_value = self.frame.clause.key().is_some() || self.frame.items == Items::Values;
         if may_be_value
             && !aesp_record_model::words::ends_with_binding(&text[..token.start])
+            // PHP names a method so.
+            && !text[..token.start].ends_with("::class, ")
             && is_constant(string, is_formatted, quote, self.language)
             && self.literal(token, escapes) == Some(Next::Text)
         {

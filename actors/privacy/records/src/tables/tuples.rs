@@ -16,6 +16,7 @@ const BETWEEN: [char; 8] = [',', ';', ' ', '\t', '\r', '\n', '+', '-'];
 pub(crate) struct Tuple {
     pub(crate) span: Range<usize>,
     pub(crate) cells: Vec<Range<usize>>,
+    is_closed: bool,
 }
 
 /// Returns the tuple of which a value is a cell, with its neighbours of the same length.
@@ -44,6 +45,15 @@ pub(super) fn around(text: &str, value: &Range<usize>, floor: usize) -> Option<H
         end = next.span.end;
         rows.push(next.cells);
     }
+    // `head` may end amid a row.
+    if let Some(mut cut) = read_to_end(text, next_start(end))
+        && !cut.is_closed
+        && cut.cells.len() <= width
+    {
+        end = text.len();
+        cut.cells.resize(width, end..end);
+        rows.push(cut.cells);
+    }
     Some(HeadlessTable { rows, end, may_be_prose: false })
 }
 
@@ -62,6 +72,11 @@ fn beginning_in(text: &str, range: Range<usize>) -> impl Iterator<Item = Tuple> 
 }
 
 pub(crate) fn read(text: &str, start: usize) -> Option<Tuple> {
+    read_to_end(text, start).filter(|tuple| tuple.is_closed)
+}
+
+/// Reads a tuple, or what the text has of it.
+fn read_to_end(text: &str, start: usize) -> Option<Tuple> {
     let bytes = text.as_bytes();
     let is_call = bytes[..start].last().is_some_and(|last| last.is_ascii_alphanumeric() || *last == b'_');
     if bytes.get(start) != Some(&b'(')
@@ -86,14 +101,20 @@ pub(crate) fn read(text: &str, start: usize) -> Option<Tuple> {
                 cells.push(content(text, cell..at));
                 cell = at + 1;
                 if *byte == b')' {
-                    return Some(Tuple { span: start..cell, cells });
+                    return Some(Tuple { span: start..cell, cells, is_closed: true });
                 }
             }
             (b')' | b']' | b'}', None) => depth = depth.checked_sub(1)?,
             _ => {}
         }
     }
-    None
+    if text.len() > start + MAX_BYTES {
+        return None;
+    }
+    if !text[cell..].trim_ascii().is_empty() {
+        cells.push(content(text, cell..text.len()));
+    }
+    Some(Tuple { span: start..text.len(), cells, is_closed: false })
 }
 
 /// Returns whether a bracket follows a constructor's name in a row, with a line break between them: `,phone_list_typ`.

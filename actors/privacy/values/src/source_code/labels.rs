@@ -9,17 +9,18 @@ use super::{
 
 /// Casts, validation rules, kinds of input, and the labels of translated forms.
 #[rustfmt::skip]
-const TERMS: [&str; 40] = [
+const TERMS: [&str; 42] = [
     "hashed", "encrypted", "hidden", "required", "nullable", "confirmed", "sometimes", "text", "function", "symbol", "tel", "email", "asc",
     "desc", "current-password", "new-password", "given-name", "family-name", "street-address", "password", "passwd", "pwd", "first name",
     "last name", "surname", "passwort", "kennwort", "mot de passe", "contraseña", "senha", "wachtwoord", "vorname", "nachname", "prénom",
     "nom", "nombre", "apellido", "apellidos", "cls", "lock",
+    "current_password", "users",
 ];
 /// Validation rules that take an argument. Source: Laravel's "Available Validation Rules".
 #[rustfmt::skip]
-const RULES: [&str; 17] = [
+const RULES: [&str; 18] = [
     "min", "max", "size", "unique", "regex", "digits", "digits_between", "between", "exists", "in", "before", "after", "date_format",
-    "required_if", "required_with", "required_without", "same",
+    "required_if", "required_with", "required_without", "same", "throttle",
 ];
 /// What pandas does with a column.
 const AGGREGATIONS: [&str; 5] = ["first", "last", "count", "nunique", "size"];
@@ -73,6 +74,7 @@ pub(super) fn is_label(key: &str, value: &str) -> bool {
         || ends_with(&key_words, &value_words)
         || is_among(&TERMS, value.split('|').next().unwrap_or_default())
         || is_rule(value)
+        || [":attribute", ":Attribute"].iter().any(|placeholder| value.starts_with(placeholder))
         || is_styling(value)
         || is_icon(value)
         || AGGREGATIONS.contains(&value)
@@ -80,6 +82,8 @@ pub(super) fn is_label(key: &str, value: &str) -> bool {
         || is_flag(key, &key_words, value)
         || is_type(value)
         || is_file(value)
+        || is_route(value)
+        || is_migration(value)
         || key_words.first().is_some_and(|first| is_among(&MESSAGE_KEYS, first))
         || is_caption(&key_words, value)
         || if value.contains(' ') {
@@ -143,6 +147,22 @@ fn is_file(value: &str) -> bool {
     (has_extension || is_path) && !value.contains([' ', '@'])
 }
 
+/// Returns whether a text is the path of a page, or a controller's action in Rails: `/account/login`, `login#reset`.
+fn is_route(value: &str) -> bool {
+    let is_plain = |text: &str| {
+        text.len() > 2 && text.bytes().all(|byte| byte.is_ascii_lowercase() || b"/-_".contains(&byte))
+    };
+    let is_action =
+        |(controller, action): (&str, &str)| is_plain(controller) && is_plain(action) && action.contains('_');
+    value.strip_prefix('/').is_some_and(is_plain) || value.split_once('#').is_some_and(is_action)
+}
+
+/// Returns whether a text names a migration of Django: `0001_initial`.
+fn is_migration(value: &str) -> bool {
+    matches!(value.as_bytes(), [b'0', b'0'..=b'9', b'0'..=b'9', b'0'..=b'9', b'_', b'a'..=b'z', ..])
+        && value.bytes().all(|byte| byte.is_ascii_lowercase() || byte.is_ascii_digit() || byte == b'_')
+}
+
 /// Returns whether a text without spaces names a field, a header, a cookie, a module, a setting, a route or an environment variable.
 fn is_identifier(key: &[&str], value: &str, words: &[&str]) -> bool {
     if !is_letters_and(value, b"_-./:=?") {
@@ -180,6 +200,10 @@ fn is_message(key: &[&str], value: &str, words: &[&str]) -> bool {
     let begins_with_article = words.first().is_some_and(|first| is_among(&FUNCTION_WORDS[..3], first));
     value.ends_with([':', '?', '…'])
         || value.ends_with("...")
+        || (value.ends_with(['.', '।'])
+            && is_plain
+            && words.len() > 2
+            && (!value.is_ascii() || (is_capitalised && lower_case > 1)))
         || (has(&MESSAGE_WORDS) && (has_noun || (is_capitalised && lower_case > 0)))
         || (has_noun && is_plain && (is_capitalised || begins_with_article))
         || (is_sentence && is_plain && !may_be_sentence)

@@ -14,8 +14,9 @@ const KEYWORDS: [&str; 34] = [
 ];
 /// These are also surnames, which are capitalised.
 #[rustfmt::skip]
-const SPELLED_KEYWORDS: [&str; 16] = [
-    "null", "NULL", "nil", "any", "Any", "text", "TEXT", "char", "CHAR", "date", "Date", "DATE", "float", "void", "self", "this",
+const SPELLED_KEYWORDS: [&str; 18] = [
+    "null", "NULL", "nil", "any", "Any", "text", "TEXT", "char", "CHAR", "date", "Date", "DATE", "float", "void", "self", "this", "VALUES",
+    "RETURNING",
 ];
 #[rustfmt::skip]
 const RECEIVERS: [&str; 14] = [
@@ -80,6 +81,7 @@ pub(super) fn is_type(text: &str) -> bool {
     let is_path = name.contains("::") && is_letters_and(name, b"_:");
     is_generic
         || is_path
+        || [" | null", " | undefined", " | None"].iter().any(|ending| text.strip_suffix(ending) == Some(word))
         || ["*mut", "*const", "&mut", "&'", "&[", "[]byte"].iter().any(|start| text.starts_with(start))
 }
 

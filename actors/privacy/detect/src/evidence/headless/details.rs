@@ -29,11 +29,10 @@ impl Table<'_> {
 
     /// Returns the phone numbers without separators, which elsewhere are any numbers.
     pub(super) fn phone_cells(&self) -> Vec<Cell<'static>> {
-        let columns =
-            (1..self.width()).filter(|column| self.has_mostly(*column, plausible::plain_national_phone));
-        columns
-            .flat_map(|column| self.cells(column, plausible::plain_national_phone, "PHONE_NUMBER"))
-            .collect()
+        let has_streets = (0..self.width()).any(|column| self.has_usual_streets(column));
+        let is_phone = if has_streets { may_be_plain_phone } else { plausible::plain_national_phone };
+        let columns = (1..self.width()).filter(|column| self.has_mostly(*column, is_phone));
+        columns.flat_map(|column| self.cells(column, is_phone, "PHONE_NUMBER")).collect()
     }
 
     /// Returns whether several rows end in mixed words that begin differently, as the ids and versions of one kind don't.
@@ -64,6 +63,12 @@ impl Table<'_> {
         let is_value = |value: &str| plausible::password(value) && !is_masked(value);
         columns.flat_map(|column| self.cells(column, is_value, "PASSWORD")).collect()
     }
+}
+
+/// A North American number has no leading zero, so an id may look the same.
+fn may_be_plain_phone(value: &str) -> bool {
+    let is_north_american = matches!(value.as_bytes(), [b'2'..=b'9', _, _, b'2'..=b'9', _, _, _, _, _, _]);
+    plausible::plain_national_phone(value) || (is_north_american && plausible::is_digits(value))
 }
 
 fn is_person(value: &str) -> bool {
