@@ -59,6 +59,7 @@ use self::{
     listed_lines::ListedLines,
     scope::Scope,
     text_records::Patterns,
+    translations::Translations,
 };
 use crate::{
     DataType, Detector, Error, Finding, MAX_FINDINGS, Opened, Place,
@@ -132,6 +133,7 @@ pub(crate) struct Evidence<'d> {
     doubts: Doubts<'d>,
     listed: ListedLines,
     accounts: Accounts,
+    translations: Translations,
     /// The latest name that a key gave.
     latest_name: String,
     /// Grows with each value that is or may be a finding.
@@ -219,6 +221,7 @@ impl<'d> Evidence<'d> {
             doubts: Doubts::default(),
             listed: ListedLines::default(),
             accounts: Accounts::default(),
+            translations: Translations::default(),
             latest_name: String::new(),
             marks: 0,
             scratch: Vec::new(),
@@ -274,6 +277,12 @@ impl<'d> Evidence<'d> {
     }
 
     fn keep(&mut self, leaf: usize, hit: Hit<'d>, value: &str) {
+        if self.translations.has(leaf, &hit, value)
+            && !self.detector.is_own(hit.data_type)
+            && hit.rule != rule_names::SCHEMA
+        {
+            return;
+        }
         if hit.is_certain
             && hit.basis == Basis::Surroundings
             && !self.accounts.defers(self.hits.len(), &hit, value)
@@ -352,10 +361,13 @@ impl<'d> Evidence<'d> {
         }
         scope.is_filled |=
             leaf.place != Place::Name && !scope.key.rules.is_empty() && plausible::present(leaf.text);
+        self.leaves += usize::from(leaf.written.is_none());
+        if let Some(string) = leaf.within {
+            self.translations.note(self.leaves, string);
+        }
         if leaf.written.is_some() {
             return self.text_value(scope, leaf);
         }
-        self.leaves += 1;
         if leaf.place == Place::Name { self.member_name(scope, leaf) } else { self.json_value(scope, leaf) }
     }
 

@@ -8,7 +8,7 @@
 //! | keys | [`key_words`], [`key_nouns`], [`languages`] |
 //! | addresses | [`postal`] |
 //! | secrets | [`credentials`], [`private_keys`], [`headers`], [`defaults`], [`passwords`], [`passphrases`], [`password_commands`], [`diffs`] |
-//! | what only names, describes or hides a value | [`source_code`], [`captions`], [`validation`], [`masks`] |
+//! | what only names, describes or hides a value | [`source_code`], [`captions`], [`translations`], [`validation`], [`masks`] |
 
 pub mod captions;
 pub mod checksums;
@@ -44,5 +44,6 @@ pub mod source_code;
 pub mod speakers;
 pub mod surroundings;
 pub mod things;
+pub mod translations;
 pub mod validation;
 pub mod versions;

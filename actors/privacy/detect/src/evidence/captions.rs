@@ -86,13 +86,6 @@ pub(super) fn is_caption(keys: &Keys, key: Key<'_>, name: &str, value: &str, for
         || (form != Form::Prose && is_hint(name, value))
 }
 
-/// Returns whether a value is its key in other words: `last_name` and `Soyad`.
-pub(super) fn translates(keys: &Keys, name: &str, value: &str) -> bool {
-    let key = keys.read(name.as_bytes());
-    let Some(rule) = key.rules.first().map(|rule| &**rule).or(key.weak) else { return false };
-    !rule.data_type.is_secret() && value.len() <= MAX_CAPTION_BYTES && is_label(keys, rule, value)
-}
-
 /// Returns whether a value mentions its field only in a remark: `Lee [maiden name Byron]`.
 fn has_remark(keys: &Keys, rule: &Rule, value: &str) -> bool {
     let Some(end) = value.find(['[', '{', '<', ';', '/', '–']).or(value.find(" - ")) else { return false };

@@ -22,7 +22,7 @@ use super::{
     plain_copy, prose,
     scope::{NAMES_PERSON, PERSONAL, Scope},
     sections::{self, contact_block_end, item_end},
-    short_forms, translations,
+    short_forms,
     values::is_long_number,
 };
 use crate::{
@@ -226,8 +226,6 @@ impl<'d> Evidence<'d> {
         text: &Leaf<'_>,
     ) -> Result<(), Error> {
         let detector = self.detector;
-        let kept = translations::without_labels(&detector.keys, events, text.text);
-        let events = kept.as_deref().unwrap_or(events);
         let outer_labels = replace(&mut self.labels, Labels::of_text(&detector.keys, events, text)?);
         let outer_members = take(&mut self.members);
         let mut root = scope.text(text.in_input(0), self.doubts.waiting());

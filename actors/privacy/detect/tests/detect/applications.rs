@@ -1,6 +1,8 @@
 //! The routes, rules, translations and declarations of web applications are no personal data.
 
-use crate::marked::check_texts;
+use serde_json::json;
+
+use crate::marked::{check_texts, mask};
 
 #[test]
 fn routes_rules_and_migrations_are_no_secrets() {
@@ -25,18 +27,41 @@ fn a_declaration_shows_that_a_short_text_is_code() {
     ]);
 }
 
+/// Returns a file with the entries of an interface, and then these.
+fn translations(entries: &[[&str; 2]], line: fn(&str, &str) -> String) -> Vec<String> {
+    let keys = Vec::from_iter(('a'..='z').map(|letter| format!("message.{letter}")));
+    let messages = keys.iter().map(|key| [key.as_str(), "Bir hata oluştu"]);
+    let controls = [["save", "Kaydet"], ["cancel", "İptal"], ["edit", "Düzenle"], ["back", "Geri"]];
+    messages.chain(controls).chain(entries.iter().copied()).map(|[key, value]| line(key, value)).collect()
+}
+
 #[test]
-fn translations_are_labels_where_several_name_their_fields() {
-    let others =
-        "welcome=Merhaba\nnew=Yeni\nadd=Ekle\nedit=Düzenle\nsave=Kaydet\nhome=Ana sayfa\nerror=Hata\n";
+fn a_file_of_translations_has_labels_in_any_language() {
+    let labels = [
+        ["firstName", "Ad"],
+        ["owner", "Sahip Ekle"],
+        ["lastName", "ਉਪਨਾਮ"],
+        ["address_line_2", "hat adresi 2"],
+        ["password", "Kodeord"],
+    ];
+    let properties = translations(&labels, |key, value| format!("{key}={value}\n")).concat();
+    check_texts(&[&properties, &format!("{properties}smtp.password=«PASSWORD Tr0ub4dor»\n")]);
+    let members = translations(&labels, |key, value| format!("  \"{key}\": \"{value}\"")).join(",\n");
+    let result = json!({ "text": format!("{{\n{members}\n}}"), "lastName": "Kaya" }).to_string();
+    assert_eq!(mask(&result), result.replace("Kaya", "[PERSON]"));
+}
+
+#[test]
+fn a_file_with_a_persons_data_or_another_file_is_none() {
+    let properties = translations(&[], |key, value| format!("{key}={value}\n")).concat();
     check_texts(&[
+        &format!("{properties}lastName=«PERSON Kaya»\ndob=«DATE_OF_BIRTH 1980-02-03»\n"),
+        &format!("{properties}DB_PASSWORD=«PASSWORD sunshine»\n"),
+        &format!("{properties}---\nlastName=«PERSON Kaya»\n"),
         &format!(
-            "{others}owner=Sahip Ekle\nfirstName=Ad\nlastName=Soyad\naddress=Adres\ncity=Şehir\ntelephone=Telefon\n"
+            "{}lastName=«PERSON Kaya»\n",
+            properties.replace("save=", "first.answer=").replace("cancel=", "last.answer=")
         ),
-        &format!(
-            "{others}lastName=Soyad\naddress=Adres\ncity=Şehir\ntelephone=Telefon\nsmtp.password=«PASSWORD Tr0ub4dor»\n"
-        ),
-        &format!("{others}a=b\nc=d\ne=f\nfirstName=«PERSON Ayşe»\nlastName=«PERSON Kaya»\naddress=Adres\n"),
     ]);
 }
 
