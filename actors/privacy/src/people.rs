@@ -127,7 +127,10 @@ impl Person<'_> {
         } else if self.name.is_full() && other.name.is_full() {
             self.name.differs_from(&other.name)
         } else {
-            self.has_own_address && other.has_own_address
+            // An erasure has taken the other's name.
+            let outlives_other = self.name.is_full() && !other.is_readable;
+            (self.has_own_address && other.has_own_address)
+                || (outlives_other && self.address.is_some() && other.address.is_some())
         }
     }
 }

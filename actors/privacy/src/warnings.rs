@@ -133,7 +133,7 @@ fn unlinked_warning(entries: &[&Value]) -> Option<String> {
 fn reversible_warning(entry: &Value) -> String {
     let why = match entry["reason"].as_str() {
         Some("other_record") => {
-            "also in a record without this identifier; if that is the subject's too, erase by its identifier, which may be the subject's phone number or else is in the tool's own data"
+            "also in a record without this identifier; that may be somebody else's; if an export by its identifier shows the subject alone, erase by that too. It may be the subject's phone number or else is in the tool's own data"
         }
         Some("legal_hold") => "kept by a legal hold on somebody else (aesp audit hold list)",
         Some("other_identifier") => {

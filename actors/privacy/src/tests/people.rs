@@ -105,6 +105,17 @@ async fn a_shared_identifier_is_refused_while_it_has_somebodys_record() {
 }
 
 #[tokio::test]
+async fn an_office_number_stays_refused_after_one_colleagues_erasure() {
+    let fixture = Fixture::new().await;
+    let file = format!(
+        "first_name,last_name,email,phone,fax\nAda,Byron,{ADA},{PHONE},+44 20 7946 0801\nBob,Trew,bob@example.org,{PHONE},+44 20 7946 0802\n"
+    );
+    fixture.tokenized(SESSION, &json!({ "text": file })).await;
+    fixture.erase(ADA).await.unwrap();
+    assert!(!fixture.is_one_person(PHONE, PHONE).await);
+}
+
+#[tokio::test]
 async fn a_household_is_refused_and_the_spellings_of_one_name_are_not() {
     let parts = "first_name,last_name";
     for (columns, first, second, shared, is_one) in [

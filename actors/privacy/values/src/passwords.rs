@@ -3,7 +3,7 @@
 use std::ops::RangeInclusive;
 
 use aesp_decode::json::Leaf;
-use aesp_records::{Form, is_among};
+use aesp_records::{Form, is_among, is_generated};
 
 use crate::{masks::is_masked, plausible};
 
@@ -31,6 +31,15 @@ pub fn is_mixed(word: &str) -> bool {
         && !has_prefix
         && !is_masked(word)
         && plausible::password(word)
+}
+
+/// Returns whether a value with the signs of a reference was drawn at random. No variable is named like `%Xk29dlq%`.
+pub(crate) fn is_random(value: &str) -> bool {
+    let name = value.strip_prefix('%').and_then(|rest| rest.strip_suffix('%')).unwrap_or_default();
+    let has_inner_number =
+        name.as_bytes().windows(2).any(|pair| pair[0].is_ascii_digit() && pair[1].is_ascii_lowercase());
+    is_generated(value)
+        || (has_inner_number && name.contains(char::is_uppercase) && !name.contains(['_', '.']))
 }
 
 /// Returns whether letters can't be spoken, and so were drawn at random.

@@ -60,7 +60,7 @@ fn a_file_with_a_persons_data_or_another_file_is_none() {
         &format!("{properties}---\nlastName=«PERSON Kaya»\n"),
         &format!(
             "{}lastName=«PERSON Kaya»\n",
-            properties.replace("save=", "first.answer=").replace("cancel=", "last.answer=")
+            properties.replace("save=", "goal=").replace("cancel=", "remark=")
         ),
     ]);
 }
@@ -84,5 +84,14 @@ fn ten_digits_beside_names_and_streets_are_phone_numbers() {
 fn a_columns_samples_have_its_type() {
     check_texts(&[
         r#"[{"column": "last_name", "nulls": 3, "sample_values": ["«PERSON Kwiatek»", "«PERSON Okonkwo»"]}]"#,
+    ]);
+}
+
+#[test]
+fn a_random_password_between_percent_signs_is_no_variable() {
+    check_texts(&[
+        r#"{"password": "«PASSWORD %Xk29dlq%»"}"#,
+        "DB_PASSWORD=«PASSWORD %Xk29dlq%»\n",
+        "DB_PASSWORD=%S3_SECRET%\n",
     ]);
 }
