@@ -116,7 +116,7 @@ impl<'q> Query<'q> {
     }
 }
 
-/// Returns what an expression selects if it is a subquery, and else all of it.
+/// Returns what an expression selects if it is a subquery, and else all of it without the brackets around it.
 fn selected(expression: &str) -> &str {
     let mut tokens = Tokens { query: expression, at: 0 };
     let mut take = |word: &str| tokens.find(|token| expression[token.clone()].eq_ignore_ascii_case(word));
@@ -125,17 +125,26 @@ fn selected(expression: &str) -> &str {
         Some((select, from)) if expression[..select.start].trim_end() == "(" => {
             expression[select.end..from.start].trim()
         }
-        _ => expression,
+        _ => match expression.strip_prefix('(').and_then(|rest| rest.strip_suffix(')')) {
+            // `(a) || (b)` has none.
+            Some(inside)
+                if inside.find('(') <= inside.find(')') && inside.contains('(') == inside.contains(')') =>
+            {
+                inside.trim()
+            }
+            _ => expression,
+        },
     }
 }
 
-/// Returns a call without the clauses that choose and order its rows: `FILTER (…)`, `OVER (…)`, `WITHIN GROUP (…)`.
+/// Returns an expression without the clauses that choose and order its rows: `FILTER`, `OVER`, `WITHIN GROUP`, `COLLATE`.
 fn without_window(expression: &str) -> &str {
     let mut depth = 0_usize;
     for token in (Tokens { query: expression, at: 0 }) {
         let word = &expression[token.clone()];
         let call = expression[..token.start].trim_end();
-        if depth == 0 && is_among(&["filter", "over", "within"], word) && call.ends_with(')') {
+        let is_window = is_among(&["filter", "over", "within"], word) && call.ends_with(')');
+        if depth == 0 && (is_window || word.eq_ignore_ascii_case("collate")) {
             return call;
         }
         depth = (depth + usize::from(word == "(")).saturating_sub(usize::from(word == ")"));

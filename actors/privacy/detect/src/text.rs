@@ -302,6 +302,13 @@ impl<'d, 't> Scan<'d, 't> {
         if is_masked(value) {
             return self.decorated(rule, start, value, basis);
         }
+        if !rule.data_type.is_secret()
+            && let Some(items) = aesp_values::lists::printed_items(value)
+        {
+            return items
+                .into_iter()
+                .for_each(|item| self.value_as_written(rule, start + item.start, start + item.end, basis));
+        }
         let value = if rule.data_type.is_secret() { value } else { without_zero_fraction(value) };
         if let Some(default) = defaults::literal(value)
             && rule.data_type.is_secret()

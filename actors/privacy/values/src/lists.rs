@@ -61,6 +61,35 @@ pub fn lone_cells(text: &str) -> impl Iterator<Item = Range<usize>> {
     })
 }
 
+/// Returns the items of a list that a database has printed into one value: `["Trew","Byron"]`, or PostgreSQL's `{Trew,"de Vos"}`.
+pub fn printed_items(value: &str) -> Option<Vec<Range<usize>>> {
+    let is_array = match value.as_bytes() {
+        [b'[', b'"' | b'\'', .., b']'] => false,
+        [b'{', b'"' | b'0'..=b'9' | b'A'..=b'Z' | 0x80.., .., b'}'] if value.contains(',') => true,
+        _ => return None,
+    };
+    let mut items = Vec::new();
+    let mut rest = &value[1..value.len() - 1];
+    while !rest.is_empty() {
+        let start = value.len() - 1 - rest.len();
+        let length = if rest.starts_with(['"', '\'']) {
+            let length = rest[1..].find(&rest[..1])?;
+            items.push(start + 1..start + 1 + length);
+            length + 2
+        } else {
+            let word = rest.split(',').next()?;
+            let is_null = matches!(word, "null" | "NULL" | "None");
+            if !is_null && (!is_array || word.contains([':', '=', '{'])) {
+                return None;
+            }
+            items.extend((!is_null).then_some(start..start + word.len()));
+            word.len()
+        };
+        rest = if length == rest.len() { "" } else { rest[length..].strip_prefix(',')?.trim_ascii_start() };
+    }
+    Some(items)
+}
+
 /// Returns what is left of a cell without some spans, which are in order. The signs beside those belong to no piece.
 pub fn without(
     text: &str,

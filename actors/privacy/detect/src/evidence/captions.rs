@@ -67,7 +67,9 @@ pub(super) fn is_caption(keys: &Keys, key: Key<'_>, name: &str, value: &str, for
             || (is_message() && !has_note())
             || (rule.row.name == "PERSON" && is_group(label))
             || (rule.row.name == "PERSON" && is_program(name, value, form))
-            || (rule.row.name == "PERSON" && name_forms::is_caption(keys, name, value))
+            || (rule.row.name == "PERSON"
+                && name_forms::is_caption(keys, name, value)
+                && !keys.is_alias(name))
             || is_complaint(value);
     }
     if !rule.data_type.is_secret() || rule.row.parts.is_some() || is_variable {

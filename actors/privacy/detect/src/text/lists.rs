@@ -50,7 +50,12 @@ impl<'d> Scan<'d, '_> {
         let mut items = Vec::new();
         let mut at = field.start;
         for item in value.split(separator) {
+            // Each may be joined with its row's id.
             let text = item.trim_ascii();
+            let text = text
+                .split_once(':')
+                .filter(|(_, id)| plausible::is_digits(id))
+                .map_or(text, |(text, _)| text);
             if !text.starts_with(char::is_lowercase) && !is_masked(text) && (rule.row.check)(text) {
                 let start = at + item.len() - item.trim_ascii_start().len();
                 items.push(start..start + text.len());

@@ -18,6 +18,9 @@ fn an_alias_is_found_however_it_is_written() {
         "c.[last_name] [who]",
         "`last_name` `who`",
         "last_name 'who'",
+        "DISTINCT(last_name) AS who",
+        "(upper(last_name)) who",
+        "last_name COLLATE NOCASE AS who",
         "id, -- the id, from c\n last_name /* a, b */ AS who",
         "upper(trim(last_name)) AS who",
         "CAST(last_name AS text) AS who",
@@ -88,5 +91,30 @@ fn an_alias_that_a_result_uses_itself_counts_only_inside_its_text() {
             r#"{"content":[{"type":"text","text":"[{\"text\": \"«PERSON Halvorsen»\"}]"},{"type":"text","text":"Done"}]}"#,
         ],
         |json| mask_with(&detector, json, &Hints::default()),
+    );
+}
+
+#[test]
+fn a_surname_under_the_alias_label_is_no_caption() {
+    let builtin = Detector::builtin();
+    let detector =
+        builtin.with_aliases(&builtin.aliases_in("SELECT last_name AS label, sum(total) AS value FROM c"));
+    check_marked(&[r#""[{'label': '«PERSON Almeida»', 'value': 37.62}]""#], |json| {
+        mask_with(&detector, json, &Hints::default())
+    });
+}
+
+#[test]
+fn each_item_of_a_printed_list_is_a_finding() {
+    check_marked(
+        &[
+            r#""[{'last_name': '[\"«PERSON Hansen»\",null,\"«PERSON Wichterlová»\"]'}]""#,
+            r#""[{'dob': '[\"«DATE_OF_BIRTH 1980-02-03»\",\"«DATE_OF_BIRTH 1981-02-03»\"]'}]""#,
+            r#"{"last_name": "['«PERSON Hansen»', '«PERSON Gruber»']"}"#,
+            r#"{"last_name": "{«PERSON Hansen»,\"«PERSON de Vos»\",NULL}"}"#,
+            r#"{"last_name": "«PERSON Gonçalves»:1,«PERSON Köhler»:2,«PERSON Tremblay»:3"}"#,
+            r#"{"last_name": "{Surname}"}"#,
+        ],
+        |json| mask_with(&Detector::builtin(), json, &Hints::default()),
     );
 }
