@@ -258,7 +258,11 @@ impl<'t> Builder<'t> {
             self.text[text.clone()].starts_with(|first: char| first.is_alphanumeric() || first == '+');
         let end = line_end(&self.text.as_bytes()[..text.end], text.start);
         // A value on a line of its own may be the last line that `head` gives.
-        let is_last = || !self.open.is_empty() && self.text[end..].trim_ascii_start().is_empty();
+        let is_last = || {
+            !self.open.is_empty()
+                && self.text[element.end..text.start].contains('\n')
+                && self.text[end..].trim_ascii_start().is_empty()
+        };
         if stands_alone && is_value && (text.start == element.end || is_last()) {
             self.extend(index + 1, end, index + 2);
             self.extend(index, end, index + 2);
