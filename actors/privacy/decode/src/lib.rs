@@ -2,7 +2,8 @@
 //!
 //! [`json`] shows a visitor each string, number and name of a document, and [`replay`] does the same for the records that `aesp_records` reads
 //! from a text, whose values [`escapes`] decodes. [`folding`] gives any text its plain spelling, and [`line_folds`] finds the breaks in long
-//! values. [`classes`] and [`words`] say what kinds of bytes a text has, and where its words end. [`shell`] splits a command into words.
+//! values. [`classes`] and [`words`] say what kinds of bytes a text has, and where its words end, and [`prefilter`] rules out
+//! texts that no pattern can match. [`shell`] splits a command into words.
 //! [`decorations`] finds a value amid its markup, [`expressions`] the columns in a heading of SQL, and [`aliases`] those that a query
 //! renames. [`base64`] and [`charset`] read the text in a blob, and [`mime`] finds the blobs in a mail's source.
 
@@ -17,6 +18,7 @@ pub mod folding;
 pub mod json;
 pub mod line_folds;
 pub mod mime;
+pub mod prefilter;
 pub mod replay;
 pub mod shell;
 pub mod words;

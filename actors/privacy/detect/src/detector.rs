@@ -8,6 +8,7 @@ use std::{
 
 use aesp_data_types::{
     keys::Keys,
+    literals::Literals,
     rule::{Rule, ascii, list},
     tables,
 };
@@ -20,7 +21,6 @@ use crate::{
     BINARY, DataType, Error, Finding, Hints, Remembered, TOKEN,
     covered::nested,
     evidence::{Evidence, Running},
-    literals::Literals,
     locate::{Known, Locate},
     messages, rejected_inputs,
     tenant::Tenant,

@@ -31,7 +31,6 @@ mod labels;
 mod layout;
 mod lead;
 mod lexicon;
-mod literals;
 mod locate;
 mod logins;
 mod lookalikes;

@@ -4,7 +4,7 @@ use std::{collections::HashSet, ops::Range, sync::Arc};
 
 use aesp_decode::{
     folding::Folded,
-    json::{Leaf, Visitor, shifted},
+    json::{Leaf, Scalar, Visitor, shifted},
     words::stands_apart,
 };
 
@@ -330,6 +330,31 @@ pub(crate) fn code_points_at(text: &str, at: usize, other: usize, before_other: 
 impl Visitor for Locate<'_> {
     type Scope = ();
     type Error = Error;
+
+    #[inline]
+    fn may_pass(&self, (): &()) -> bool {
+        self.base.is_none() && self.known.lexicon.is_empty() && self.main.evidence.running.is_none()
+    }
+
+    /// Passes a member that has no hit, and in which nothing is sought.
+    #[inline]
+    fn passes(&mut self, (): &mut (), name: &str, value: Scalar<'_>) -> bool {
+        let (leaves, is_searched) = match value {
+            Scalar::Null | Scalar::Boolean => (1, false),
+            Scalar::Number => (2, self.has_sought_values),
+            Scalar::String(text) => {
+                (2, self.has_sought_values || text.trim_ascii_start().starts_with(['[', '{']))
+            }
+        };
+        let has_hit =
+            |ahead: &[(usize, Hit<'_>)]| ahead.first().is_some_and(|(leaf, _)| *leaf <= self.leaves + leaves);
+        let passes = !is_searched
+            && !has_hit(self.main.ahead)
+            && !has_hit(self.main.displaced_ahead)
+            && (!self.has_sought_values || remembered::is_programmers_name(name, Place::Name));
+        self.leaves += if passes { leaves } else { 0 };
+        passes
+    }
 
     fn leaf(&mut self, (): &mut (), leaf: &Leaf<'_>) -> Result<(), Error> {
         self.leaves += 1;

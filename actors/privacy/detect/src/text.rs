@@ -14,6 +14,7 @@ use aesp_decode::{
     decorations,
     folding::Folded,
     line_folds::indented_breaks,
+    prefilter::{is_id_or_commit, is_timestamp, may_have_literal, may_identify, next_sign},
     words::{
         begins_word, is_alphanumeric, is_letter_at, run_end, run_start, stands_apart, without_zero_fraction,
     },
@@ -385,68 +386,4 @@ impl<'d, 't> Scan<'d, 't> {
             }
         });
     }
-}
-
-/// Returns the offset of the first byte from `0` to `@`, or `[`, which include the [`SIGNS`]. It tests eight bytes at once.
-#[inline]
-fn next_sign(bytes: &[u8]) -> Option<usize> {
-    const ONES: u64 = u64::MAX / 255;
-    const HIGH_BITS: u64 = ONES << 7;
-    let (words, tail) = bytes.as_chunks::<8>();
-    for (index, word) in words.iter().enumerate() {
-        let word = u64::from_le_bytes(*word);
-        let at_least = |limit: u8| (word & !HIGH_BITS) + ONES * u64::from(0x80 - limit);
-        let within = |first: u8, last: u8| at_least(first) & !at_least(last + 1);
-        let signs = (within(b'0', b'@') | within(b'[', b'[')) & !word & HIGH_BITS;
-        if signs != 0 {
-            return Some(index * 8 + signs.trailing_zeros() as usize / 8);
-        }
-    }
-    tail.iter().position(|byte| matches!(byte, b'0'..=b'@' | b'[')).map(|at| words.len() * 8 + at)
-}
-
-/// Checks quickly whether a text can hold a credential or a number. Most URLs and names of things cannot.
-fn may_have_literal(text: &[u8], classes: Classes) -> bool {
-    text.len() > FIELD_BYTES
-        || classes.has(Classes::DIGIT.and(Classes::SPACE))
-        || (classes.has(Classes::CAPITAL) && has_random_capitals(text))
-}
-
-fn has_random_capitals(text: &[u8]) -> bool {
-    let Some(url) = text.strip_prefix(b"https://") else {
-        return text.iter().map(|byte| u16::from(byte.is_ascii_uppercase())).sum::<u16>() >= 3;
-    };
-    // A path joins several capitalised names, so the first letters of words don't count.
-    let is_inner = |(before, byte): (&u8, &u8)| (*before >= b'A') & byte.is_ascii_uppercase();
-    url.iter().zip(url.get(1..).unwrap_or_default()).map(|pair| u16::from(is_inner(pair))).sum::<u16>() >= 2
-}
-
-/// Returns whether a text is only a time as RFC 3339 writes it.
-#[inline]
-pub(crate) fn is_timestamp(text: &[u8]) -> bool {
-    matches!(text, [_, _, _, _, b'-', _, _, b'-', _, _, b'T', _, _, b':', _, _, b':', ..])
-        && text.len() <= "2025-03-03T10:00:00.000+01:00".len()
-        && text
-            .iter()
-            .all(|byte| byte.is_ascii_digit() || matches!(byte, b'-' | b'+' | b':' | b'.' | b'T' | b'Z'))
-}
-
-/// Checks quickly whether an identifier can begin with a word of this length: a short word must have more groups behind it.
-fn may_identify(rest: &[u8], word: usize) -> bool {
-    match &rest[word..] {
-        _ if word >= 8 => true,
-        [b'-', b'0' | b'1', _, b'-', _, _, b'T' | b' ', ..] | [b'-', b'0' | b'1', _, b'-', _, _]
-            if word == 4 =>
-        {
-            false
-        }
-        [b' ' | b'-' | b'.' | b'/' | b'+', b'0'..=b'9' | b'A'..=b'Z' | b'(', ..] | [b')' | b'(', ..] => true,
-        _ => false,
-    }
-}
-
-/// Returns whether a word is as long as a commit's hash, or a number too short for a card. No pattern matches these common words.
-fn is_id_or_commit(word: &[u8], following: Option<&u8>) -> bool {
-    let is_id = (8..13).contains(&word.len()) && word.iter().all(u8::is_ascii_digit);
-    (is_id || word.len() == 40) && matches!(following, None | Some(b'/' | b'?'))
 }

@@ -28,11 +28,12 @@ use std::ops::Range;
 pub(crate) use self::changes::new_values;
 pub use self::commands::{option_key, password_option};
 pub(crate) use self::markup::is_symbol;
+pub(crate) use self::signs::has_known_key;
 use aesp_record_model::{Input, Records};
 
 /// Adds the records that it finds. `literals` are the ranges, in order, whose pairs are already read.
 pub(crate) fn read<'t>(input: Input<'t, '_>, literals: &[Range<usize>], records: &mut Records<'t>) {
-    if signs::has_known_key(input) {
+    if has_known_key(input) {
         let unread = file::read(input, literals, records);
         inline::read(input, unread.into_iter().flat_map(|line| around(line, literals)), records);
     }
@@ -54,7 +55,7 @@ fn around(line: Range<usize>, literals: &[Range<usize>]) -> Vec<Range<usize>> {
 
 /// Adds a record for the pairs of each line, as for the inside of a comment, a string or a cell.
 pub(crate) fn pairs<'t>(input: Input<'t, '_>, records: &mut Records<'t>) {
-    if signs::has_known_key(input) {
+    if has_known_key(input) {
         inline::read(input, lines::Lines::new(input).map(|line| line.start..line.end), records);
     }
 }

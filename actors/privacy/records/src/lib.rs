@@ -41,6 +41,6 @@ pub use aesp_record_model::{
 pub use angle_brackets::in_angle_brackets;
 pub use config::{option_key, password_option};
 pub use margin::without_margin;
-pub use read::{is_program, read};
+pub use read::{is_plain_line, is_program, read};
 pub use slots::{Outer, Slot, slots};
 pub use tables::{HeadlessTable, RowShape, table_around};

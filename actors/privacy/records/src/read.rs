@@ -71,6 +71,18 @@ pub fn is_program(text: &str) -> bool {
     matches!(Syntax::of(text), Syntax::Source(language) if language != Language::Shell)
 }
 
+/// Returns whether a text is one line without brackets, escapes or a known key, in which [`read`] finds nothing.
+#[must_use]
+pub fn is_plain_line(text: &str, vocabulary: &dyn Vocabulary) -> bool {
+    let may_enclose = text.bytes().any(|byte| matches!(byte, b'(' | b'[' | b'{' | b'%' | b'"'));
+    match shape(text.as_bytes()) {
+        _ if may_enclose => false,
+        Shape::Word => true,
+        Shape::Words => !config::has_known_key(Input { text, start: 0, vocabulary }),
+        Shape::Structured => false,
+    }
+}
+
 /// What the bytes of a text allow it to be.
 #[derive(PartialEq, Eq)]
 enum Shape {

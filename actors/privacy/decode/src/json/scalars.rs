@@ -1,20 +1,20 @@
 //! The syntax of strings and numbers.
 
+use wide::u8x16;
+
 /// Returns the length up to the first quote, backslash or control character. Most strings are too short for `memchr` to pay.
-#[inline]
+#[inline(always)]
 pub(super) fn plain_length(bytes: &[u8]) -> usize {
-    const ONES: u64 = u64::MAX / 255;
-    let below = |word: u64, limit: u64| word.wrapping_sub(ONES * limit) & !word;
-    let (words, tail) = bytes.as_chunks::<8>();
-    for (index, word) in words.iter().enumerate() {
-        let word = u64::from_le_bytes(*word);
-        // Flipping one bit swaps the quote with the space, which puts it next to the control characters.
-        let ends = (below(word ^ (ONES * 2), 0x21) | below(word ^ (ONES * 0x5c), 1)) & (ONES << 7);
+    let (blocks, tail) = bytes.as_chunks::<16>();
+    for (index, block) in blocks.iter().enumerate() {
+        let block = u8x16::from_array(*block);
+        let is = |byte: u8| block.simd_eq(u8x16::splat(byte));
+        let ends = (is(b'"') | is(b'\\') | block.simd_lt(u8x16::splat(b' '))).to_bitmask();
         if ends != 0 {
-            return index * 8 + ends.trailing_zeros() as usize / 8;
+            return index * 16 + ends.trailing_zeros() as usize;
         }
     }
-    words.len() * 8 + tail.iter().take_while(|byte| !matches!(byte, b'"' | b'\\' | ..0x20)).count()
+    blocks.len() * 16 + tail.iter().take_while(|byte| !matches!(byte, b'"' | b'\\' | ..b' ')).count()
 }
 
 /// Returns the character of an escape and the escape's length. Half a surrogate pair is U+FFFD.

@@ -38,6 +38,9 @@ pub(super) fn is_caption(keys: &Keys, key: Key<'_>, name: &str, value: &str, for
     if value.len() > MAX_CAPTION_BYTES || tenant::is_field(rule) {
         return false;
     }
+    if form == Form::Data && plausible::is_digits(value) {
+        return false;
+    }
     let value = in_angle_brackets(value).unwrap_or(value);
     // An environment variable holds the secret itself, however it reads.
     let is_variable = name.contains(char::is_uppercase) && !name.contains(char::is_lowercase);

@@ -11,21 +11,20 @@ use aesp_data_types::{
 use aesp_decode::{
     classes::Classes,
     json::{Member, Scalar, Shape, Step},
+    prefilter::is_timestamp,
 };
-use aesp_values::postal;
+use aesp_values::{plausible, postal, things};
 
 use super::{
     Evidence,
     accounts::Accounts,
-    aliases, declared, details,
+    aliases, declared, details, document_numbers,
     names::{self, Name},
     scope::{IN_DEPARTMENT, PERSONAL_KEY, PERSONAL_NULL, Scope, THING},
+    text_records::KnownKeys,
     unlisted, values,
 };
-use crate::{
-    schema::Declared,
-    text::{Scan, is_timestamp},
-};
+use crate::{schema::Declared, text::Scan};
 
 /// What a name says that doesn't take another's key.
 #[derive(Clone, Copy)]
@@ -44,7 +43,6 @@ impl Ordinary {
     pub(super) fn of(name: &Name<'_>, text: &str) -> Option<Self> {
         let is_special = name.has_levels
             || name.uses.has(Uses::VALUE.and(Uses::TYPED).and(Uses::ITEMS))
-            || name.attribute == IN_DEPARTMENT
             || details::names_security_code(text);
         let mut shows = name.attribute | if name.uses.has(Uses::OF_THING) { THING } else { 0 };
         if name.key.rules.first().is_some_and(|rule| rule.data_type.identifies) {
@@ -118,6 +116,9 @@ impl<'d> Evidence<'d> {
         if ordinary.has_own_rule && declared::is_declared_by_name(name, text) {
             return false;
         }
+        if ordinary.shows & IN_DEPARTMENT != 0 && things::sells_goods(text) {
+            return false;
+        }
         if self.detector.remembered.is_some() && aliases::is_day(text) {
             return false;
         }
@@ -126,7 +127,9 @@ impl<'d> Evidence<'d> {
         }
         let classes = Classes::of_value(bytes);
         let key = Key { role: ordinary.role, ..Key::default() };
-        let needs_judging = (classes.may_have_records() && !is_padded_word(bytes))
+        let needs_judging = (classes.may_have_records()
+            && !is_padded_word(bytes)
+            && !self.is_plain_line(key, name, text, classes))
             || (classes.has(Classes::DIGIT) && !key.is_serial() && values::is_long_number(text))
             || details::is_expiry(name, text)
             || (self.detector.remembered.is_some()
@@ -141,5 +144,26 @@ impl<'d> Evidence<'d> {
             scan.run_classified(classes, key, name, &self.budget).is_ok() && self.scratch.is_empty();
         self.scratch.clear();
         is_harmless
+    }
+
+    /// Returns whether a string with spaces or signs has no records, and is no name, address or phone number: `stainless steel`.
+    fn is_plain_line(&self, key: Key<'_>, name: &str, text: &str, classes: Classes) -> bool {
+        let has_street = if classes.has(Classes::CAPITAL) { postal::has_house } else { postal::is_address };
+        let has_form = || {
+            has_street(text)
+                || postal::ends_with_distinct_postcode(text)
+                || postal::is_distinct_postcode(text)
+                || document_numbers::implied_key(name, text).is_some()
+        };
+        let may_be_personal = || {
+            unlisted::may_be_name(text)
+                || plausible::has_joined_particle(text)
+                || details::is_home(key, name)
+                || postal::is_asked_for_by(name)
+                || (classes.has(Classes::DIGIT) && has_form())
+        };
+        !classes.has(Classes::FOLDING.and(Classes::DELIMITER))
+            && !may_be_personal()
+            && aesp_records::is_plain_line(text, &KnownKeys::new(&self.detector.keys, text, false))
     }
 }

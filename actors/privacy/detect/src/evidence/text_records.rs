@@ -44,7 +44,7 @@ const NEIGHBOUR_BYTES: usize = 300;
 /// With how many hits in its written form a decoded value is compared.
 const MAX_COMPARED: usize = 16;
 
-struct KnownKeys<'a> {
+pub(super) struct KnownKeys<'a> {
     keys: &'a Keys,
     text: &'a str,
     /// A key such as `order_id` matters only if the text has a hit that it could disprove.
@@ -54,7 +54,7 @@ struct KnownKeys<'a> {
 }
 
 impl<'a> KnownKeys<'a> {
-    fn new(keys: &'a Keys, text: &'a str, has_hits: bool) -> Self {
+    pub(super) fn new(keys: &'a Keys, text: &'a str, has_hits: bool) -> Self {
         Self { keys, text, has_hits, has_secret: OnceCell::new() }
     }
 }

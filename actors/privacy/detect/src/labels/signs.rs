@@ -23,7 +23,8 @@ pub(crate) struct Signs {
     has_web_key: bool,
     /// A member such as `type` is a container, whose `name` may spell it.
     has_kind_container: bool,
-    last_type: String,
+    /// The two latest different values of members such as `type`.
+    latest_types: [String; 2],
     /// The values of members such as `name`, joined. They are read only if the document has something to label.
     names: String,
     /// Where each of those lies, with its member's uses.
@@ -69,12 +70,13 @@ impl Signs {
         }
     }
 
-    /// A document gives the same type again and again.
+    /// A document gives the same few types again and again.
     #[inline]
     fn is_other_type(&mut self, text: &str) -> bool {
-        let is_other = self.last_type != text && text.len() <= MAX_LABEL_BYTES;
+        let is_other = text.len() <= MAX_LABEL_BYTES && self.latest_types.iter().all(|latest| latest != text);
         if is_other {
-            text.clone_into(&mut self.last_type);
+            self.latest_types.swap(0, 1);
+            text.clone_into(&mut self.latest_types[0]);
         }
         is_other
     }

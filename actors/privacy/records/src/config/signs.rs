@@ -37,7 +37,7 @@ pub(super) fn head<'t>(input: Input<'t, '_>, sign: usize) -> Option<Head<'t>> {
 }
 
 /// Returns whether a text has a key that the caller knows. Most texts have none, and aren't read.
-pub(super) fn has_known_key(input: Input<'_, '_>) -> bool {
+pub(crate) fn has_known_key(input: Input<'_, '_>) -> bool {
     let is_known = |head: Head<'_>| {
         head.is_known(input)
             || head.last_word().is_some_and(|word| word.is_known(input))

@@ -13,11 +13,13 @@ const ENDING_BYTES: usize = 4;
 const ENDINGS: usize = BYTE_VALUES.pow(ENDING_BYTES as u32);
 
 /// Returns the ending of a text that grows by a byte.
+#[inline]
 fn extended(ending: usize, byte: u8) -> usize {
     (ending * BYTE_VALUES + usize::from(byte) % BYTE_VALUES) % ENDINGS
 }
 
-pub(crate) struct Literals {
+/// The literals, with a filter by their endings.
+pub struct Literals {
     texts: Vec<&'static str>,
     /// A bit for each ending that a literal has.
     endings: Vec<u64>,
@@ -26,7 +28,9 @@ pub(crate) struct Literals {
 }
 
 impl Literals {
-    pub(crate) fn new(texts: Vec<&'static str>) -> Self {
+    /// A match is reported by its index in `texts`.
+    #[must_use]
+    pub fn new(texts: Vec<&'static str>) -> Self {
         let mut endings = vec![0; ENDINGS / 64];
         let mut by_ending = AHashMap::<usize, Vec<usize>>::new();
         for (index, text) in texts.iter().enumerate() {
@@ -45,7 +49,7 @@ impl Literals {
 
     /// Reports the index and the range of every match, in the order of their ends, and the longest first.
     #[inline]
-    pub(crate) fn find(&self, text: &[u8], mut found: impl FnMut(usize, Range<usize>)) {
+    pub fn find(&self, text: &[u8], mut found: impl FnMut(usize, Range<usize>)) {
         // Of a known length, so that the loop checks no bounds.
         let endings = &self.endings[..ENDINGS / 64];
         let mut ending = 0;
@@ -77,8 +81,7 @@ mod tests {
     use aho_corasick::AhoCorasick;
 
     use super::Literals;
-
-    use aesp_data_types::{rule::list, tables};
+    use crate::{rule::list, tables};
 
     #[test]
     fn finds_what_an_automaton_finds_in_the_same_order() {
