@@ -155,7 +155,7 @@ impl Owners {
 
     /// Notes the records that have no mail address, but a full name that an earlier result had.
     pub(crate) fn add_earlier(&mut self, findings: &[Finding], earlier: &impl Earlier) {
-        self.named_earlier = earlier::by_name(findings, earlier);
+        self.named_earlier = earlier::by_name(findings, self, earlier);
     }
 
     /// Gives a value that is nobody's to the person whose name its record has. If a second value confirms that,

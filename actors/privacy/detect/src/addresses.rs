@@ -182,23 +182,40 @@ fn sign_after_raw_password(bytes: &[u8], start: usize, end: usize) -> Option<usi
         || port.eq_ignore_ascii_case(b"port")
         || (!port.is_empty() && port.iter().all(|byte| !byte.is_ascii_alphabetic()));
     // A drive's letter, or an IPv6 address.
-    if is_port || colon == start + 1 || bytes[start] == b'[' {
+    if colon == start + 1 || bytes[start] == b'[' {
         return None;
     }
-    sign_before_host(bytes, end)
+    if !is_port {
+        return sign_before_host(bytes, end);
+    }
+    // The path of a page may have an `@`, and so may a query. Those of a database don't.
+    let is_page = [&b"http://"[..], b"https://"].iter().any(|scheme| bytes[..start].ends_with(scheme));
+    if is_page || !port.iter().all(u8::is_ascii_digit) {
+        return None;
+    }
+    let sign = sign_before_host(bytes, end)?;
+    (has_port_or_path(bytes, sign) && !bytes[end..sign].iter().any(|byte| b"=:".contains(byte)))
+        .then_some(sign)
 }
 
-/// Returns the `@` after a password with an unescaped `@` at `first`, and then a `/` at `end`. What lies between them must be no sure host.
+/// Returns whether the host after an `@` goes on as that of an e-mail address doesn't.
+fn has_port_or_path(bytes: &[u8], sign: usize) -> bool {
+    let end = run_end(bytes, sign + 1, |byte| byte.is_ascii_alphanumeric() || b".-_".contains(&byte));
+    matches!(bytes[end..], [b':', b'0'..=b'9', ..] | [b'/', ..])
+}
+
+/// Returns the `@` after a password with an unescaped `@` at `first`, and then a `/`, `?` or comma at `end`. What lies between them must be no sure host.
 fn later_sign(bytes: &[u8], start: usize, first: usize, end: usize) -> Option<usize> {
     let host = &bytes[first + 1..end];
     let is_host = host.iter().any(|byte| b".:${".contains(byte)) || host == b"localhost";
-    if is_host || bytes.get(end) != Some(&b'/') || !bytes[start..first].contains(&b':') {
+    if is_host || !matches!(bytes.get(end), Some(b'/' | b'?' | b',')) || !bytes[start..first].contains(&b':')
+    {
         return None;
     }
     let sign = sign_before_host(bytes, end)?;
     // `/@scope`, `?user=ada@example.org` and a list of URLs.
     let is_other = bytes[sign - 1] == b'/' || bytes[end..sign].iter().any(|byte| b"=:".contains(byte));
-    (!is_other).then_some(sign)
+    (!is_other && (bytes[end] == b'/' || has_port_or_path(bytes, sign))).then_some(sign)
 }
 
 /// Returns the next `@` of a URL, if a host follows it.

@@ -7,6 +7,7 @@ use aesp_decode::{
     json::{Leaf, Scalar, Visitor, shifted},
     words::stands_apart,
 };
+use aesp_values::continued;
 
 use crate::{
     DataType, Detector, Error, Finding, MAX_FINDINGS, Place, Qualifier, Remembered,
@@ -179,6 +180,7 @@ impl<'d> Locate<'d> {
             return Ok(());
         }
         resolve(leaf.text, &mut self.scratch, &mut self.displaced);
+        self.add_later_pieces(leaf.text);
         if let Some(earlier) = earlier
             && earlier.count() > 0
         {
@@ -205,6 +207,21 @@ impl<'d> Locate<'d> {
             self.scratch.sort_by_key(|hit| hit.start);
         }
         Ok(())
+    }
+
+    /// Adds the rest of each secret that goes on in the next line.
+    fn add_later_pieces(&mut self, text: &str) {
+        let mut pieces: Vec<Hit<'d>> = Vec::new();
+        for hit in self.scratch.iter().filter(|hit| hit.data_type.is_secret()) {
+            if pieces.last().is_none_or(|last| last.end <= hit.start) {
+                let later = continued::later_pieces(text, hit.start..hit.end);
+                pieces.extend(later.into_iter().map(|Range { start, end }| Hit { start, end, ..*hit }));
+            }
+        }
+        if !pieces.is_empty() {
+            self.scratch.append(&mut pieces);
+            resolve(text, &mut self.scratch, &mut self.displaced);
+        }
     }
 
     /// Adds the pieces of the values that a search's highlights have split. The marks stay, so that they still close.

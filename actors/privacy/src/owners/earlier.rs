@@ -3,8 +3,9 @@
 use std::collections::HashMap;
 
 use aesp_detect::{Finding, REMEMBERED};
+use aesp_proto::PrincipalId;
 
-use super::{NAME_PARTS, Ownership, is_address};
+use super::{NAME_PARTS, Owners, Ownership, is_address};
 
 /// How many lines of a postal address are compared.
 const MAX_PLACES: usize = 8;
@@ -21,7 +22,7 @@ pub(crate) trait Earlier {
 /// The person whom a record names.
 pub(super) struct Named {
     pub(super) ownership: Ownership,
-    /// Whether the record has her postal address or date of birth too. Its identifier may then be anybody's, as a shop's IBAN on her invoice is.
+    /// Whether the record has her postal address, date of birth or number too. Its identifier may then be anybody's, as a shop's IBAN on her invoice is.
     pub(super) is_confirmed: bool,
 }
 
@@ -33,13 +34,16 @@ struct Record<'a> {
     birth_date: Option<&'a str>,
     /// The first one.
     identifier: Option<&'a str>,
+    /// Whose that is in this result.
+    subjects: Vec<PrincipalId>,
     has_mail_address: bool,
 }
 
 impl<'a> Record<'a> {
-    fn add(&mut self, finding: &'a Finding) {
-        if finding.data_type.identifies {
-            self.identifier.get_or_insert(&finding.value);
+    fn add(&mut self, finding: &'a Finding, owners: &Owners) {
+        if finding.data_type.identifies && self.identifier.is_none() {
+            self.identifier = Some(&finding.value);
+            self.subjects = owners.of(finding).owners;
         }
         self.has_mail_address |= is_address(finding);
         match finding.data_type.name.as_str() {
@@ -70,8 +74,14 @@ impl<'a> Record<'a> {
         let ownership =
             earlier.owners_of(&name).or_else(|| earlier.owners_of(&parts.join(" "))).or_else(joined)?;
         let is_hers = |place: Ownership| place.owners.iter().any(|owner| ownership.owners.contains(owner));
-        let is_confirmed = self.places.iter().filter_map(|place| earlier.owners_of(place)).any(is_hers);
+        let is_confirmed = self.has_identifier_of(&ownership)
+            || self.places.iter().filter_map(|place| earlier.owners_of(place)).any(is_hers);
         (is_confirmed || self.identifier.is_none()).then_some(Named { ownership, is_confirmed })
+    }
+
+    /// Returns whether it has an identifier that the earlier record had too. One with a form of its own, such as an IBAN, isn't remembered.
+    fn has_identifier_of(&self, earlier: &Ownership) -> bool {
+        self.subjects.iter().any(|subject| earlier.owners.contains(subject))
     }
 
     /// A household shares its phone number, but not a date of birth.
@@ -80,6 +90,9 @@ impl<'a> Record<'a> {
             return None;
         }
         let mut ownership = earlier.owners_of(self.birth_date?)?;
+        if self.has_identifier_of(&ownership) {
+            return Some(Named { ownership, is_confirmed: true });
+        }
         let number = earlier.owners_of(self.identifier?)?;
         ownership.owners.retain(|owner| number.owners.contains(owner));
         (!ownership.owners.is_empty()).then_some(Named { ownership, is_confirmed: true })
@@ -87,10 +100,10 @@ impl<'a> Record<'a> {
 }
 
 /// Returns the people of such records, by the records' numbers.
-pub(super) fn by_name(findings: &[Finding], earlier: &impl Earlier) -> HashMap<u32, Named> {
+pub(super) fn by_name(findings: &[Finding], owners: &Owners, earlier: &impl Earlier) -> HashMap<u32, Named> {
     let mut records = HashMap::<u32, Record<'_>>::new();
     for finding in findings.iter().filter(|finding| !finding.is_third_party) {
-        records.entry(finding.record).or_default().add(finding);
+        records.entry(finding.record).or_default().add(finding, owners);
     }
     let person = |record: &Record<'_>| record.named(earlier).or_else(|| record.with_her_number(earlier));
     records.iter().filter_map(|(number, record)| Some((*number, person(record)?))).collect()

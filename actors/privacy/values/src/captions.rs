@@ -95,6 +95,11 @@ pub fn is_update_mode(key: &str, value: &str) -> bool {
     key == "update_password" && matches!(value, "always" | "on_create")
 }
 
+/// Returns whether `NOK` is the code of a currency, and not the next of kin.
+pub fn is_currency(key: &str, value: &str) -> bool {
+    key == "NOK" && value.to_lowercase().contains("kron")
+}
+
 /// Returns whether a value heads a group of rows: `Berlin office`. More words may have a name among them.
 pub fn is_group(value: &str) -> bool {
     let (first, last) = value.split_once(' ').unwrap_or(("", value));

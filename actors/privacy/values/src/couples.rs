@@ -37,7 +37,7 @@ fn partners(value: &str) -> Option<(&str, &str)> {
 
 /// For keys such as `customer_name`.
 pub fn name_or_couple(value: &str) -> bool {
-    plausible::name(value) || is_couple(value)
+    plausible::name(value) || is_couple(value) || names::is_inverted_without_space(value)
 }
 
 /// For `full_name`, under which code hosts keep a repository's path: `Acme/Hello-World`. Airlines write `BYRON/ADA`.
@@ -51,6 +51,7 @@ pub fn full_name_or_couple(value: &str) -> bool {
     let has_full_name = |(one, other)| plausible::full_name(one) || plausible::full_name(other);
     (plausible::full_name(value) && !everyday::is_business_phrase(value))
         || names::is_chinese(value)
+        || names::is_inverted_without_space(value)
         || (is_couple(value) && partners(value).is_some_and(has_full_name))
 }
 

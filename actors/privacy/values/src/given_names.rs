@@ -29,7 +29,7 @@ pub fn has_given_name(value: &str) -> bool {
     if names::after_salutation(value).is_some() {
         return true;
     }
-    let given = value.split_once(", ").map_or(value, |(_, given)| given);
+    let given = value.split_once(',').map_or(value, |(_, given)| given.trim_start());
     given.split([' ', '-']).take(2).any(|word| GIVEN.contains(letters(word).as_str()))
 }
 

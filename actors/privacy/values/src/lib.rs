@@ -7,11 +7,12 @@
 //! | layouts | [`margins`], [`lists`], [`file_names`] |
 //! | keys | [`key_words`], [`key_nouns`], [`languages`] |
 //! | addresses | [`postal`] |
-//! | secrets | [`credentials`], [`private_keys`], [`headers`], [`defaults`], [`passwords`], [`passphrases`], [`password_commands`], [`diffs`] |
+//! | secrets | [`credentials`], [`private_keys`], [`headers`], [`defaults`], [`passwords`], [`passphrases`], [`password_commands`], [`continued`], [`diffs`] |
 //! | what only names, describes or hides a value | [`source_code`], [`captions`], [`translations`], [`validation`], [`masks`] |
 
 pub mod captions;
 pub mod checksums;
+pub mod continued;
 pub mod couples;
 pub mod credentials;
 pub mod dates;

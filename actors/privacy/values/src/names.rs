@@ -81,7 +81,7 @@ pub fn bare(value: &str) -> Option<&str> {
 
 /// Returns the words of a name, without its titles. A double name gives its halves too.
 pub fn words(name: &str) -> impl Iterator<Item = &str> {
-    let with_halves = name.split([' ', ',']).flat_map(|word| {
+    let with_halves = name.split([' ', ',', '^']).flat_map(|word| {
         let halves = word.split('-').filter(move |half| half.len() < word.len() && !is_title(word));
         std::iter::once(word).chain(halves)
     });
@@ -108,8 +108,8 @@ pub fn in_other_case(word: &str) -> String {
 /// Returns a name as running text has it, if that differs: `Ann Trew` for `Trew, Ann` and for `Ann Jane Trew`.
 #[must_use]
 pub fn in_running_text(name: &str) -> Option<String> {
-    let (given, surname) = match name.split_once(", ") {
-        Some((surname, given)) => (given.split(' ').next()?, surname),
+    let (given, surname) = match name.split_once([',', '^']) {
+        Some((surname, given)) => (given.trim_start().split([' ', '^']).next()?, surname),
         None => {
             let (given, rest) = name.split_once(' ')?;
             let (middle, surname) = rest.split_once(' ')?;
@@ -292,4 +292,27 @@ pub fn gives_former_name(remark: &str) -> bool {
     const WORDS: [&str; 7] = ["née", "nee", "né", "geb.", "geborene", "formerly", "aka"];
     let words = remark.trim_start_matches(['(', '[']).split_once(' ');
     words.is_some_and(|(word, name)| is_among(&WORDS, word) && name.starts_with(char::is_uppercase))
+}
+
+/// Returns whether a part of a name ends in a number, as in generated records of patients: `"given": ["John181"]`. An item has no key.
+pub fn is_numbered_under(key: &str, value: &str) -> bool {
+    let name = value.trim_end_matches(|last: char| last.is_ascii_digit());
+    (1..=3).contains(&(value.len() - name.len()))
+        && is_among(&["first", "middle", "last", "given", "family", "maiden", ""], key)
+        && name.starts_with(char::is_uppercase)
+        && name.ends_with(char::is_lowercase)
+        && plausible::name(name)
+}
+
+/// Returns whether a value is a surname and a given name, as hospitals' systems join them: `TREW,ANN M`, `TREW^ANN`.
+pub fn is_inverted_without_space(value: &str) -> bool {
+    let Some((surname, given)) = value.split_once([',', '^']) else { return false };
+    let spaced = format!("{surname} {}", given.trim_end_matches('^').replace('^', " "));
+    // Capitalised words may as well be a list of logins or teams.
+    let is_sure = || !value.contains(char::is_lowercase) || given_names::has_given_name(given);
+    given.starts_with(char::is_uppercase)
+        && !given.contains(',')
+        && plausible::full_name(&spaced)
+        && !everyday::is_business_phrase(&spaced)
+        && is_sure()
 }

@@ -67,3 +67,9 @@ pub fn is_about_device(value: &str) -> bool {
     let is_extension = value.to_ascii_lowercase().starts_with("ext") || value.starts_with('x');
     is_length || (value.starts_with(char::is_alphabetic) && digits <= MAX_MODEL_DIGITS && !is_extension)
 }
+
+/// Returns whether a value is too short for a whole number, and may as well be a count.
+#[inline]
+pub fn may_be_count(value: &str) -> bool {
+    value.len() <= "99999".len() && !value.starts_with('0') && crate::plausible::is_digits(value)
+}

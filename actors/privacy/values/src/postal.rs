@@ -50,6 +50,7 @@ const ADDRESS_VERBS: [&str; 8] = ["send", "sent", "ship", "shipped", "deliver", 
 const ENDINGS: [[&str; 2]; 8] = [
     ["St", "Street"], ["Rd", "Road"], ["Ave", "Avenue"], ["Ln", "Lane"], ["Dr", "Drive"], ["Blvd", "Boulevard"], ["Ct", "Court"], ["Pl", "Place"],
 ];
+const DWELLINGS: [&str; 7] = ["apt", "apartment", "unit", "suite", "ste", "flat", "floor"];
 const DIRECTIONS: [[&str; 2]; 4] = [["N", "North"], ["E", "East"], ["S", "South"], ["W", "West"]];
 /// A number before one of these counts it.
 #[rustfmt::skip]
@@ -292,20 +293,26 @@ pub fn leading_address(text: &str) -> Vec<Range<usize>> {
 
 /// Returns the parts of an address of one line or several: its street, its town, its postcode.
 pub fn parts(address: &str) -> impl Iterator<Item = &str> {
-    address
-        .split([',', '\n'])
-        .map(str::trim_ascii)
-        .chain(leading_street(address))
+    let lines = address.split([',', '\n']).map(str::trim_ascii);
+    lines
+        .clone()
+        .chain(lines.take(MAX_LEADING_PARTS + 1).filter_map(leading_street))
         .filter(move |part| !part.is_empty() && part.len() < address.len())
 }
 
-/// Returns the street that an address without commas begins with: `9 Ash Road` of `9 Ash Road Apt 4`.
+/// Returns the street that a line of an address begins with: `9 Ash Road` of `9 Ash Road Apt 4`.
 fn leading_street(address: &str) -> Option<&str> {
-    if address.len() > MAX_BYTES || address.contains([',', '\n']) {
+    if address.len() > MAX_BYTES {
         return None;
     }
-    let has_ending =
-        |start: &&str| start.rsplit(' ').next().is_some_and(|last| is_among(ENDINGS.as_flattened(), last));
+    let has_ending = |start: &&str| {
+        let last = start.rsplit(' ').next().unwrap_or_default().trim_end_matches('.');
+        let is_before_unit = address[start.len()..]
+            .split([' ', '.'])
+            .nth(1)
+            .is_some_and(|next| is_among(&DWELLINGS, next) || next.starts_with('#'));
+        is_among(ENDINGS.as_flattened(), last) || is_before_unit
+    };
     let starts = address.match_indices(' ').map(|(space, _)| &address[..space]);
     starts.filter(has_ending).find(|start| is_address(start))
 }

@@ -24,3 +24,14 @@ pub fn is_name(key: &str, value: &str, form: Form) -> bool {
         Form::Prose => unquoted::is_code(key, value.split([' ', ',', ';']).next().unwrap_or_default()),
     }
 }
+
+/// Returns whether a text ends where a key's fallback begins: `name ?? "`, `get("name", "`.
+pub fn expects_fallback(before: &str, key: &str) -> bool {
+    let Some(before) = before.strip_suffix(['"', '\'', '`']).map(str::trim_ascii_end) else { return false };
+    let getter = || {
+        let call = before.strip_suffix(',')?.strip_suffix(['"', '\''])?.strip_suffix(key)?;
+        call.strip_suffix(['"', '\''])?.strip_suffix('(')
+    };
+    ["||", "??", "?:", " or", " else"].iter().any(|operator| before.ends_with(operator))
+        || getter().is_some_and(|call| ["get", "fetch", "OrDefault"].iter().any(|name| call.ends_with(name)))
+}

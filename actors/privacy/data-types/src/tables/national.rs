@@ -27,7 +27,7 @@ pub(super) static ROWS: &[Row] = &[
     id("US_PASSPORT", "a US passport number", r"[A-Z\d]\d{8}").named("us passport|u.s. passport").examples(&["US passport «A12345678»", "A12345678"]),
     id("US_DRIVER_LICENSE", "a driver's licence number", ANY_NUMBER).check(is_long)
         .named("driver's license|driver’s license|drivers license|driver license|driving license|driver's licence|drivers licence|driver licence|driving licence|dl number|dl no|driver lic|drivers lic")
-        .weak_fields("lic no|lic num|dl|license number|license no|license num|license nr|licence number|licence no|licence num|licence nr")
+        .weak_fields("lic no|lic num|dl|drivers|license number|license no|license num|license nr|licence number|licence no|licence num|licence nr")
         .examples(&["driver's license «D123-4567-8901»", "driver's license since 2019"]),
     id("UK_NINO", "a UK national insurance number", r"[A-Z]{2} ?\d\d ?\d\d ?\d\d ?[A-D]").alone(0.6, r"[A-CEGHJ-PR-TW-Z][A-CEGHJ-NPR-TW-Z]\d{6}[A-D]")
         .context("nino|national insurance|ni number|n.i. number|n.i. no").fields("ni|nino|national insurance|ni number|nat ins|natl insurance").examples(&["«AB123456C»", "National Insurance «AB 12 34 56 C»", "DQ123456C"]),
@@ -52,7 +52,7 @@ pub(super) static ROWS: &[Row] = &[
     id("FR_NIR", "a French social security number", r"[1-478] ?\d\d ?\d\d ?(?:\d\d|2[AB]) ?\d{3} ?\d{3} ?\d\d").check(checksums::fr_nir)
         .alone(0.85, r"[12] \d\d \d\d (?:\d\d|2[AB]) \d{3} \d{3} \d\d").named("nir|insee|sécurité sociale|securite sociale|sécu|secu")
         .examples(&["«2 95 10 99 126 111 93»", "NIR «295109912611193»", "2 95 10 99 126 111 94"]),
-    id("DE_TAX_ID", "a German tax id", r"[1-9]\d ?\d{3} ?\d{3} ?\d{3}").check(checksums::de_tax_id).named("steuer-id|steueridentifikationsnummer|idnr")
+    id("DE_TAX_ID", "a German tax id", r"[1-9]\d ?\d{3} ?\d{3} ?\d{3}").check(checksums::de_tax_id).named("steuer-id|st-id|steueridentifikationsnummer|idnr")
         .examples(&["Steuer-ID «36 574 261 809»", "Steuer-ID 36 574 261 808"]),
     id("NL_BSN", "a Dutch citizen service number", r"\d{4}\.?\d\d\.?\d{3}").check(checksums::nl_bsn).named("bsn|burgerservicenummer")
         .examples(&["BSN «111222333»", "BSN 111222334"]),

@@ -60,6 +60,7 @@ impl<'d> Evidence<'d> {
             Some(_) if is_qualified_name(name, leaf) => true,
             Some(Form::Data | Form::Prose) if is_birth_date(key) && is_date_call(leaf.text) => false,
             Some(Form::Data) if leaf.text.ends_with("<br>") => false,
+            Some(_) if key.is_name() && is_stand_in(name, leaf) => true,
             Some(Form::Data) if is_quoted(leaf) || (key.is_name() && is_keyword_name(leaf.text)) => false,
             // One word in lower case may be a surname, but under `fullname` it is a module.
             Some(Form::Literal)
@@ -125,6 +126,12 @@ fn is_column_name(value: &str) -> bool {
 fn is_quoted(value: &Leaf<'_>) -> bool {
     let before = &value.string().text[..value.in_string(0..0).start];
     before.strip_suffix('\0').unwrap_or(before).ends_with(['"', '\''])
+}
+
+/// Returns whether a program shows a text where a name is missing: `firstName ?? "there"`.
+fn is_stand_in(key: &str, value: &Leaf<'_>) -> bool {
+    let before = &value.string().text[..value.in_string(0..0).start];
+    source_code::expects_fallback(before, key) && !given_names::has_given_name(value.text)
 }
 
 /// Returns whether a key and a word are all of a string, as in `"passwd:dir"` and `'password:reset'`.

@@ -18,7 +18,7 @@ use super::{
     attributes, below_things, certainty, document_numbers,
     goods::{self, Orders},
     scope::{
-        ADDRESS, HOLDS_NAMES, NAMED, OF_OBJECT, OF_PERSON, OF_PLACE, PAIR, PERSONAL, PERSONAL_KEY,
+        ADDRESS, COUNTED, HOLDS_NAMES, NAMED, OF_OBJECT, OF_PERSON, OF_PLACE, PAIR, PERSONAL, PERSONAL_KEY,
         PERSONAL_NULL, SUPPLIED, Scope, THING,
     },
     unlisted::{Candidate, Tally},
@@ -428,7 +428,8 @@ impl<'d> Evidence<'d> {
             }
             let takes = |column: &&Column<'_>| column.takes(&doubt) || (is_look_up && column.answers(&doubt));
             let Some(column) = self.doubts.columns.get(&doubt.column).filter(takes) else {
-                if doubt.kind == Kind::Unusual {
+                let is_count = doubt.shows & COUNTED != 0 && doubt.hit.data_type.name == "PHONE_NUMBER";
+                if doubt.kind == Kind::Unusual && !is_count {
                     self.accept(&doubt, rule_names::KEY);
                 }
                 continue;

@@ -93,6 +93,9 @@ fn inverted_name(text: &str) -> Option<&str> {
         field = field.rsplit_once(' ')?.0;
     }
     let field = field.trim_end_matches([' ', ',']);
+    if names::is_inverted_without_space(field) {
+        return Some(field);
+    }
     let (surname, given) = field.split_once(", ")?;
     // After a full name, or before a key of several words, a comma ends the field.
     let is_unclear = surname.split(' ').filter(|word| word.starts_with(char::is_uppercase)).count() > 1

@@ -66,6 +66,8 @@ pub(super) const PERSON_TYPE: u32 = 1 << 19;
 pub(super) const SUPPLIED: u32 = 1 << 20;
 /// A null under the key of an identifier or a date of birth.
 pub(super) const PERSONAL_NULL: u32 = 1 << 21;
+/// A number under `email`, which counts messages.
+pub(super) const COUNTED: u32 = 1 << 22;
 /// What a wrapper passes on.
 const ABOUT_PERSON: u32 = PERSONAL | NAMES_PERSON | ADDRESS | PERSONAL_KEY | NAMED | BORN;
 

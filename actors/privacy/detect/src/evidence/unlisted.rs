@@ -7,7 +7,7 @@ use aesp_data_types::{
     keys::{Keys, MAX_KEY_BYTES, Role},
     rule::is_among,
 };
-use aesp_values::{given_names::has_given_name, key_nouns, key_words::next_word, places, plausible};
+use aesp_values::{given_names::has_given_name, key_nouns, key_words::next_word, names, places, plausible};
 
 pub(super) const CONFIDENCE: f32 = 0.85;
 const MAX_BYTES: usize = 64;
@@ -71,7 +71,7 @@ pub(super) fn is_first_name(key: &str, value: &str) -> bool {
 impl Candidate {
     /// Returns nothing if the value hasn't a name's form, or the key names a thing.
     pub(super) fn of(keys: &Keys, key: &str, value: &str) -> Option<Self> {
-        let is_full = value.contains(' ');
+        let is_full = value.contains(' ') || names::is_inverted_without_space(value);
         let says_name = says_name(key);
         let is_relative = is_among(
             &RELATIVES,

@@ -12,14 +12,14 @@ use aesp_values::{
     captions, everyday, mailbox,
     masks::is_masked,
     names::{self, is_keyword_name, is_written_as_login},
-    passwords, places, plausible, postal, source_code, things,
+    passwords, phones, places, plausible, postal, source_code, things,
 };
 
 use super::{
     Evidence, contacts, details, document_numbers,
     doubts::Kind,
     goods,
-    scope::{ADDRESS, BORN, IN_DEPARTMENT, IN_SHOP, NAMED, NAMES_PERSON, PERSONAL, SUPPLIED, Scope},
+    scope::{ADDRESS, BORN, COUNTED, IN_DEPARTMENT, IN_SHOP, NAMED, NAMES_PERSON, PERSONAL, SUPPLIED, Scope},
     unlisted::{self, Candidate},
     unusual::is_literal,
 };
@@ -126,67 +126,14 @@ impl<'d> Evidence<'d> {
         if scope.map.is_some() && self.scratch.is_empty() && !has_patterns {
             self.map_entry(scope, leaf);
         }
+        // Its record decides whether it is an extension or counts calls.
+        if key.is_certain && leaf.form() == Form::Data && phones::may_be_count(leaf.text) {
+            self.scratch.retain(|hit| hit.data_type.name != "PHONE_NUMBER" || hit.rule != rule_names::KEY);
+        }
         let is_open = self.scratch.is_empty() && !has_patterns;
         let is_enclosed = is_open && scope.enclosing.is_some() && self.enclosed_value(scope, leaf);
         if is_open && !is_enclosed && !self.detail(scope, key, leaf) {
-            let name = || Self::key_text(&self.labels, scope, leaf);
-            match (key.weak, key.rules.first()) {
-                (Some(rule), _) if rule.data_type.identifies => self.document_number(scope, rule, leaf),
-                (Some(rule), _) => {
-                    if unlisted::is_first_name(name(), leaf.text) {
-                        scope.shows |= PERSONAL;
-                    }
-                    self.weak(scope, rule, leaf)
-                }
-                (None, Some(rule)) if rule.data_type.is_secret() && is_word_under_pass(name(), leaf) => {
-                    self.doubt_whole(scope, rule, Kind::Password, leaf)
-                }
-                (None, Some(rule))
-                    if rule.data_type.is_secret() && passwords::is_own_name(leaf.text, leaf.form()) =>
-                {
-                    self.word_for_password(scope, leaf)
-                }
-                (None, Some(rule)) if rule.data_type.is_secret() => self.spaced_secret(scope, rule, leaf),
-                (None, Some(rule)) if key.is_certain && is_literal(rule, name(), leaf.text, leaf.form()) => {
-                    self.unusual(scope, key, rule, leaf)
-                }
-                (None, Some(rule))
-                    if key.is_mail() && leaf.form() == Form::Data && mailbox::is_mistyped(leaf.text) =>
-                {
-                    self.unusual(scope, key, rule, leaf)
-                }
-                (None, Some(_)) if key.stem == Some(Stem::Contact) && is_long_number(leaf.text) => {
-                    self.untyped_number(scope, leaf)
-                }
-                // A farm or a hamlet.
-                (None, Some(rule)) if is_address_of_one_word(rule, leaf) => {
-                    self.odd(scope, rule, Kind::Place, leaf)
-                }
-                (None, Some(rule))
-                    if leaf.form() == Form::Data && names::is_surname_under(name(), leaf.text) =>
-                {
-                    let kind =
-                        if name().eq_ignore_ascii_case("patient") { Kind::Unusual } else { Kind::Name };
-                    self.doubt_whole(scope, rule, kind, leaf)
-                }
-                (None, Some(rule)) => self.odd(scope, rule, Kind::Odd, leaf),
-                (None, None) if scope.key.is_field() && passwords::is_own_name(leaf.text, leaf.form()) => {
-                    self.word_for_password(scope, leaf)
-                }
-                (None, None) if scope.key.is_field() && captions::is_instruction(leaf.text) => {
-                    self.instruction(scope, leaf)
-                }
-                (None, None) if document_numbers::implied_key(name(), leaf.text).is_some() => {
-                    self.implied_number(scope, leaf)
-                }
-                (None, None)
-                    if leaf.place == Place::Text && !key.is_serial() && is_long_number(leaf.text) =>
-                {
-                    self.untyped_number(scope, leaf)
-                }
-                (None, None) if unlisted::may_be_name(leaf.text) => self.unlisted(scope, leaf),
-                (None, None) => {}
-            }
+            self.without_hits(scope, key, leaf);
         } else if let Some(rule) = key.weak {
             self.weak_beside_link(scope, rule, leaf);
         }
@@ -202,6 +149,70 @@ impl<'d> Evidence<'d> {
             resolve(leaf.text, &mut self.scratch, &mut displaced);
             self.keep_displaced(leaf, key, displaced);
             self.show(scope, key, leaf);
+        }
+    }
+
+    /// Judges a value in which neither a pattern nor its key's rules have found anything.
+    #[inline]
+    fn without_hits(&mut self, scope: &mut Scope<'d>, key: Key<'d>, leaf: &Leaf<'_>) {
+        let name = || Self::key_text(&self.labels, scope, leaf);
+        match (key.weak, key.rules.first()) {
+            (None, Some(_)) if key.is_mail() && plausible::is_digits(leaf.text) => scope.shows |= COUNTED,
+            (Some(rule), _) if rule.data_type.identifies => self.document_number(scope, rule, leaf),
+            (Some(rule), _) => {
+                if unlisted::is_first_name(name(), leaf.text) {
+                    scope.shows |= PERSONAL;
+                }
+                self.weak(scope, rule, leaf)
+            }
+            (None, Some(rule)) if rule.data_type.is_secret() && is_word_under_pass(name(), leaf) => {
+                self.doubt_whole(scope, rule, Kind::Password, leaf)
+            }
+            (None, Some(rule))
+                if rule.data_type.is_secret() && passwords::is_own_name(leaf.text, leaf.form()) =>
+            {
+                self.word_for_password(scope, leaf)
+            }
+            (None, Some(rule)) if rule.data_type.is_secret() => self.spaced_secret(scope, rule, leaf),
+            (None, Some(rule)) if key.is_certain && is_literal(rule, name(), leaf.text, leaf.form()) => {
+                self.unusual(scope, key, rule, leaf)
+            }
+            (None, Some(rule))
+                if key.is_mail() && leaf.form() == Form::Data && mailbox::is_mistyped(leaf.text) =>
+            {
+                self.unusual(scope, key, rule, leaf)
+            }
+            (None, Some(_)) if key.stem == Some(Stem::Contact) && is_long_number(leaf.text) => {
+                self.untyped_number(scope, leaf)
+            }
+            // A farm or a hamlet.
+            (None, Some(rule)) if is_address_of_one_word(rule, leaf) => {
+                self.odd(scope, rule, Kind::Place, leaf)
+            }
+            (None, Some(rule)) if leaf.form() == Form::Data && names::is_surname_under(name(), leaf.text) => {
+                let kind = if name().eq_ignore_ascii_case("patient") { Kind::Unusual } else { Kind::Name };
+                self.doubt_whole(scope, rule, kind, leaf)
+            }
+            (None, Some(rule))
+                if rule.row.name == "PERSON" && names::is_numbered_under(name(), leaf.text) =>
+            {
+                self.doubt_whole(scope, rule, Kind::Name, leaf)
+            }
+            (None, Some(rule)) => self.odd(scope, rule, Kind::Odd, leaf),
+            (None, None) if scope.key.is_field() && passwords::is_own_name(leaf.text, leaf.form()) => {
+                self.word_for_password(scope, leaf)
+            }
+            (None, None) if scope.key.is_field() && captions::is_instruction(leaf.text) => {
+                self.instruction(scope, leaf)
+            }
+            (None, None) if document_numbers::implied_key(name(), leaf.text).is_some() => {
+                self.implied_number(scope, leaf)
+            }
+            (None, None) if leaf.place == Place::Text && !key.is_serial() && is_long_number(leaf.text) => {
+                self.untyped_number(scope, leaf)
+            }
+            (None, None) if unlisted::may_be_name(leaf.text) => self.unlisted(scope, leaf),
+            (None, None) => {}
         }
     }
 
@@ -252,6 +263,12 @@ impl<'d> Evidence<'d> {
             && (names::is_household(leaf.text) || names::has_other_name(leaf.text))
         {
             return self.doubt_whole(scope, rule, Kind::FullName, leaf);
+        }
+        if rule.row.name == "PERSON"
+            && names::is_numbered_under(Self::key_text(&self.labels, scope, leaf), leaf.text)
+        {
+            let kind = if settled.is_some() { Kind::Unusual } else { Kind::Name };
+            return self.doubt_whole(scope, rule, kind, leaf);
         }
         Scan::new(self.detector, leaf.text, &mut self.scratch).value(
             rule,

@@ -13,7 +13,7 @@ pub(super) fn of(finding: &Finding) -> impl Iterator<Item = &str> {
     let whole = |data_type: &str| {
         let is_whole = finding.data_type.name == data_type
             && finding.is_certain
-            && finding.value.contains([' ', ',', '-']);
+            && finding.value.contains([' ', ',', '-', '^']);
         if is_whole { finding.value.as_str() } else { "" }
     };
     let words = names::words(whole(PERSON)).filter(|word| word.len() < finding.value.len());

@@ -95,3 +95,56 @@ fn a_random_password_between_percent_signs_is_no_variable() {
         "DB_PASSWORD=%S3_SECRET%\n",
     ]);
 }
+
+#[test]
+fn the_arguments_of_a_constructor_are_a_row() {
+    check_texts(&[
+        "users = [\n    User(\"«PERSON Ann»\", \"«PERSON Trewin»\", \"«EMAIL_ADDRESS atrewin@example.org»\", True),\n]",
+        "repo.save(new Customer(1L, \"«PERSON Marit Oldenkamp»\", \"«EMAIL_ADDRESS m7@example.org»\"));\n\
+         repo.save(new Customer(2L, \"«PERSON Bob Polglase»\", \"«EMAIL_ADDRESS b8@example.org»\"));",
+        "var mail = new MailMessage(\"Test\", \"«EMAIL_ADDRESS test@example.org»\", \"Hello World\");",
+    ]);
+}
+
+#[test]
+fn patterns_stand_ins_and_currencies_are_no_values() {
+    check_texts(&[
+        "const name = user.fullName || \"User\";\nexport const place = { postcode: `1####`, street: \"{{name}} {{number}}\" };",
+        "def redact(user_pass):\n    if user_pass == \"git\":\n        return None\n",
+        "pub const __NR_memfd_secret: u32 = 1073742271;\npub const __NR_openat: u32 = 1073742272;\n",
+        "{'NOK': 'Norwegian Krone', 'SEK': 'Swedish Krona'}",
+    ]);
+}
+
+#[test]
+fn a_password_may_begin_like_a_port_or_have_separators() {
+    check_texts(&[
+        "postgres://app:«PASSWORD 4,Xk29dlq»@db:5432/app",
+        "postgres://app:«PASSWORD 12/Xk29dlq»@db/app",
+        "postgres://app:«PASSWORD Xk2@9?dlq7»@db:5432/app",
+        "redis://db:6379/0,«EMAIL_ADDRESS ann@example.org»",
+        "redis://:«PASSWORD Xk29dlq»@cache,«EMAIL_ADDRESS ann@example.org»",
+        "docker://registry:5000/app@sha256:abc123",
+        "INFO login user=ann password=«PASSWORD Xk29;dlq7» ok=true",
+        "INFO login user=ann password=«PASSWORD [Xk29dlq7» ok=true",
+    ]);
+}
+
+#[test]
+fn generated_names_end_in_numbers() {
+    check_texts(&[
+        "BIRTHDATE,DRIVERS,FIRST,LAST,MAIDEN\n\
+         «DATE_OF_BIRTH 1989-05-25»,«US_DRIVER_LICENSE S99984236»,«PERSON Joan181»,«PERSON Gomez206»,«PERSON Smith12»",
+        "{'name': [{'family': '«PERSON Gomez206»', 'given': ['«PERSON Joan181»']}]}",
+        "first,last\nPage1,Page20",
+    ]);
+}
+
+#[test]
+fn one_row_of_details_shows_a_person_in_each_column() {
+    check_texts(&[
+        "| | «PERSON Ann Trewin» | «PERSON Bob Polglase» |\n|--|--|--|\n\
+         | Birthday | «DATE_OF_BIRTH 2 Jan 1981» | «DATE_OF_BIRTH 5 Apr 1975» |",
+        "| Task | Ann Trewin | Bob Polglase |\n|--|--|--|\n| Reset password | open | Monday |",
+    ]);
+}

@@ -16,6 +16,7 @@ mod contacts;
 mod covered;
 mod cuts;
 mod dates;
+mod declarations;
 mod decorated;
 mod details;
 mod dumps;

@@ -104,6 +104,9 @@ fn by_keyword(word: &str, rest: &str, last: u8) -> Option<Line> {
         "fn" | "pub" | "impl" | "mod" | "trait" | "unsafe" | "use" if is_punctuated(after, last) => {
             return Some(Line::Code(if after.contains('\\') { Language::Php } else { Language::Rust }));
         }
+        "my" | "our" if begins(&["$", "@", "%", "($"]) => true,
+        "Dim" | "Const" | "Private" | "Public" if after.contains(" As ") && after.contains(" = ") => true,
+        "DECLARE" | "declare" if begins(&["@"]) => return Some(Line::Code(Language::Sql)),
         "let" if begins(&["mut "]) => return Some(Line::Code(Language::Rust)),
         "export" => begins(&[
             "const ",
@@ -279,8 +282,12 @@ fn by_statement(line: &str, last: u8) -> Option<Line> {
         return Some(Line::Either);
     }
     let is_element = rest.starts_with('[') && rest.contains("] = ") && (path.contains('.') || path == "this");
-    if is_element || [":= ", "+= ", "||= "].iter().any(|sign| operator.starts_with(sign)) {
+    if is_element || [":= ", "+= ", "||= ", "<- "].iter().any(|sign| operator.starts_with(sign)) {
         return Some(code);
+    }
+    // A declaration of PL/SQL has its type before the sign.
+    if last == b';' && rest.starts_with(' ') && operator.contains(" := '") {
+        return Some(Line::Code(Language::Sql));
     }
     let value = operator.strip_prefix(['=', ':'])?.trim_ascii_start();
     let is_assignment = operator.starts_with('=');
@@ -293,7 +300,11 @@ fn by_statement(line: &str, last: u8) -> Option<Line> {
             || ["await ", "new ", "lambda ", "function", "&str", "*mut "]
                 .iter()
                 .any(|start| value.starts_with(start) && is_spaced);
-    if is_expression || (is_assignment && is_member && !path.starts_with("$env")) {
+    // Python joins the strings in brackets.
+    let opens_constant = value == "(" && !path.contains(char::is_lowercase);
+    let opens_strings =
+        is_assignment && is_spaced && (opens_constant || (value.starts_with("(\"") && last == b'"'));
+    if is_expression || opens_strings || (is_assignment && is_member && !path.starts_with("$env")) {
         return Some(code);
     }
     if value.ends_with("*/") {

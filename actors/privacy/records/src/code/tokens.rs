@@ -125,6 +125,14 @@ impl<'t> Tokens<'t> {
         {
             return raw;
         }
+        // Perl's and Ruby's `q{…}`.
+        if matches!(word, b"q" | b"qq")
+            && matches!(self.previous, b'=' | b'>' | b'%')
+            && self.bytes.get(end) == Some(&b'{')
+            && self.bytes[end..line_end(window(self.bytes, end, DIVISOR_BYTES), end)].contains(&b'}')
+        {
+            return self.until(b"}", end + 1, Kind::Text { escapes: Escapes::None, is_formatted: false });
+        }
         let is_prefix = word.len() <= 2 && word.iter().all(|byte| b"rbufRBUFcLNE8".contains(byte));
         if is_prefix && matches!(self.bytes.get(end), Some(b'"' | b'\'')) {
             return self.string(end);
@@ -137,6 +145,7 @@ impl<'t> Tokens<'t> {
             [b'=' | b'!', b'=', b'=', ..] | [b'|', b'|', b'=', ..] | [b'?', b'?', b'=', ..] => 3,
             [b'=' | b'!' | b':' | b'<' | b'>' | b'+' | b'-' | b'|' | b'.', b'=', ..]
             | [b'=' | b'-' | b'<', b'>', ..]
+            | [b'<', b'-', b' ' | b'"' | b'\'', ..]
             | [b':', b':', ..]
             | [b'|', b'|', ..]
             | [b'&', b'&', ..]

@@ -158,6 +158,11 @@ fn with_key<'t>(input: Input<'t, '_>, head: Head<'t>, open: Option<&Head<'t>>) -
     let Some(last_word) = head.last_word() else { return head };
     let before = &input.text[input.start..head.start];
     let is_tight = matches!(head.sign, Sign::TightEquals | Sign::TightColon);
+    // The `dlq7` of `password=Xk29;dlq7 ok=true` is the rest of the value.
+    let is_rest = |word: &str| word.contains(|sign: char| sign.is_ascii_digit() || "!@#$%^*".contains(sign));
+    if is_tight && open.is_some() && head.key.split(' ').next().is_some_and(is_rest) {
+        return last_word;
+    }
     let is_set_off = before.ends_with(['"', '\'', '*', '[', '\t'])
         || before.ends_with(markup::is_symbol)
         || before.ends_with([';', '|'])

@@ -32,7 +32,9 @@ pub(super) fn bare(input: Input<'_, '_>, head: &Head<'_>, limit: usize) -> Optio
             Some(inside) => {
                 return is_bracketed_value(inside).then(|| data(start + 1..start + 1 + inside.len()));
             }
-            None if text[start + 1..limit.max(start + 1)].contains(['"', '\'', ' ']) => return None,
+            None if text[start + 1..limit.max(start + 1)].trim_end().contains(['"', '\'', ' ']) => {
+                return None;
+            }
             None => {}
         }
     }

@@ -86,7 +86,10 @@ impl<'a, 't> Transposed<'a, 't> {
         let has_secret =
             |row: &&Row<'_>| vocabulary.is_secret(row.first()) && row.texts().skip(1).any(has_digit);
         let is_of_settings = shape::is_key_heading(corner) && keyed.iter().any(has_secret);
-        if keyed.len() < if is_numbered || is_of_settings { 1 } else { 2 } {
+        let is_of_people = !is_headless
+            && headings.iter().any(|heading| vocabulary.is_name(heading))
+            && keyed.iter().any(|row| row.texts().skip(1).any(has_digit));
+        if keyed.len() < if is_numbered || is_of_settings || is_of_people { 1 } else { 2 } {
             return None;
         }
         let is_record = if is_numbered {

@@ -1,4 +1,5 @@
-//! Rows as Python prints them: `[(1, 'Ada', None), (2, "O'Neill", Decimal('1.5'))]`, a tuple on each line, or SQL's rows without their columns.
+//! Rows as Python prints them: `[(1, 'Ada', None), (2, "O'Neill", Decimal('1.5'))]`, a tuple on each line, SQL's rows without their columns,
+//! or the arguments of a constructor: `User("Ada", "ada@example.org")`.
 
 use std::ops::Range;
 
@@ -10,6 +11,8 @@ const MAX_BYTES: usize = 4_096;
 const MAX_TRIES: usize = 16;
 /// With the indentation after it.
 const MAX_TYPE_BYTES: usize = 64;
+/// How much may stand between two calls of a constructor.
+const MAX_GAP_BYTES: usize = 128;
 /// With the marks of a diff.
 const BETWEEN: [char; 8] = [',', ';', ' ', '\t', '\r', '\n', '+', '-'];
 
@@ -21,7 +24,9 @@ pub(crate) struct Tuple {
 
 /// Returns the tuple of which a value is a cell, with its neighbours of the same length.
 pub(super) fn around(text: &str, value: &Range<usize>, floor: usize) -> Option<HeadlessTable> {
-    let own = beginning_in(text, floor..value.start).find(|tuple| tuple.cells.contains(value))?;
+    let Some(own) = beginning_in(text, floor..value.start).find(|tuple| tuple.cells.contains(value)) else {
+        return constructed(text, value, floor);
+    };
     let width = own.cells.len();
     let Range { mut start, mut end } = own.span;
     let mut rows = vec![own.cells];
@@ -57,6 +62,33 @@ pub(super) fn around(text: &str, value: &Range<usize>, floor: usize) -> Option<H
     Some(HeadlessTable { rows, end, may_be_prose: false })
 }
 
+/// Returns the arguments of the constructor that is given a value, and those of its calls that follow.
+fn constructed(text: &str, value: &Range<usize>, floor: usize) -> Option<HeadlessTable> {
+    let (class, own) = brackets_in(text, floor..value.start).find_map(|bracket| {
+        let class = class_before(text, bracket)?;
+        Some((class, arguments(text, bracket).filter(|call| call.is_closed && call.cells.contains(value))?))
+    })?;
+    let opening = format!("{class}(");
+    let width = own.cells.len();
+    let mut end = own.span.end;
+    let mut rows = vec![own.cells];
+    while let Some(gap) = text[end..text.floor_char_boundary(end + MAX_GAP_BYTES)].find(&opening)
+        && let Some(next) = arguments(text, end + gap + class.len())
+        && next.cells.len() == width
+    {
+        end = next.span.end;
+        rows.push(next.cells);
+    }
+    Some(HeadlessTable { rows, end, may_be_prose: false })
+}
+
+/// Returns the capitalised word that ends at a bracket.
+fn class_before(text: &str, bracket: usize) -> Option<&str> {
+    let before = &text[text.ceil_char_boundary(bracket.saturating_sub(MAX_TYPE_BYTES))..bracket];
+    let word = before.rsplit(|sign: char| !sign.is_ascii_alphanumeric() && sign != '_').next()?;
+    (word.starts_with(char::is_uppercase) && word.contains(char::is_lowercase)).then_some(word)
+}
+
 /// Returns the `INSERT INTO t VALUES` that a text ends with, or nothing. A dump repeats it before each row.
 fn statement_head(before: &str) -> &str {
     let near = before[before.ceil_char_boundary(before.len().saturating_sub(MAX_BYTES))..].trim_end();
@@ -66,9 +98,13 @@ fn statement_head(before: &str) -> &str {
 
 /// Returns the tuples that begin near the end of a range, the nearest first.
 fn beginning_in(text: &str, range: Range<usize>) -> impl Iterator<Item = Tuple> {
+    brackets_in(text, range).filter_map(|bracket| read(text, bracket))
+}
+
+fn brackets_in(text: &str, range: Range<usize>) -> impl Iterator<Item = usize> {
     let from = range.start.max(range.end.saturating_sub(MAX_BYTES));
     let brackets = memchr::memrchr_iter(b'(', &text.as_bytes()[from..range.end]);
-    brackets.take(MAX_TRIES).filter_map(move |at| read(text, from + at))
+    brackets.take(MAX_TRIES).map(move |at| from + at)
 }
 
 pub(crate) fn read(text: &str, start: usize) -> Option<Tuple> {
@@ -85,6 +121,12 @@ fn read_to_end(text: &str, start: usize) -> Option<Tuple> {
     {
         return None;
     }
+    arguments(text, start)
+}
+
+/// Reads what follows an opening bracket.
+fn arguments(text: &str, start: usize) -> Option<Tuple> {
+    let bytes = text.as_bytes();
     let mut cells = Vec::new();
     let mut cell = start + 1;
     let mut depth = 0_usize;

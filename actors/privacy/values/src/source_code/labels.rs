@@ -73,6 +73,9 @@ pub(super) fn is_label(key: &str, value: &str) -> bool {
     names_thing
         || ends_with(&key_words, &value_words)
         || is_among(&TERMS, value.split('|').next().unwrap_or_default())
+        || is_template(value)
+        // The user and the password of a URL.
+        || (key.contains("user_pass") && value == "git")
         || is_rule(value)
         || [":attribute", ":Attribute"].iter().any(|placeholder| value.starts_with(placeholder))
         || is_styling(value)
@@ -93,6 +96,12 @@ pub(super) fn is_label(key: &str, value: &str) -> bool {
         }
 }
 
+/// Returns whether a text is the pattern of a generator: `1####`, `{{street}} {{number}}`.
+fn is_template(value: &str) -> bool {
+    let is_number = value.contains("##") && value.bytes().all(|byte| b"0123456789#- ".contains(&byte));
+    is_number || (value.starts_with("{{") && value.contains("}}") && !value.contains('|'))
+}
+
 /// Returns whether a text is a prompt of one word, or stands on a button: `showPassword: "Show"`.
 fn is_caption(key: &[&str], value: &str) -> bool {
     let is_action = key.len() > 1 && is_among(&ACTIONS, key[0]) && value.starts_with(char::is_uppercase);
@@ -101,7 +110,8 @@ fn is_caption(key: &[&str], value: &str) -> bool {
 
 /// Returns whether a constant numbers a flag or a request: `IOC_ADD_ENCRYPTION_KEY = 3226494487`.
 fn is_flag(key: &str, words: &[&str], value: &str) -> bool {
-    let is_request = is_constant(key) && words.last().is_some_and(|last| is_among(&FLAG_WORDS, last));
+    let is_request = (is_constant(key) || key.starts_with("__NR_"))
+        && words.last().is_some_and(|last| is_among(&FLAG_WORDS, last));
     let is_event = words.len() > 2 && words[words.len() - 2].ends_with("ed");
     let is_variant = (words.len() > 3 || is_event) && key.ends_with("Password");
     (is_request && value.parse::<u32>().is_ok()) || (is_variant && value.parse::<u16>().is_ok())

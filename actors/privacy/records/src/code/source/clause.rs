@@ -7,8 +7,9 @@ use crate::code::Language;
 /// A `:` after one of these begins a block.
 const CONTROL_WORDS: [&str; 11] =
     ["if", "elif", "else", "for", "while", "case", "try", "except", "class", "def", "lambda"];
-/// Types that follow the name that they declare, as in Go and SQL.
-const TRAILING_TYPES: [&str; 8] = ["string", "byte", "int", "int64", "varchar", "nvarchar", "text", "char"];
+/// Types that follow the name that they declare, as in Go and SQL, and the words before them.
+const TRAILING_TYPES: [&str; 11] =
+    ["string", "byte", "int", "int64", "varchar", "varchar2", "nvarchar", "text", "char", "constant", "as"];
 
 #[derive(Clone, Copy, Default)]
 pub(super) struct Clause<'t> {
@@ -89,14 +90,17 @@ impl<'t> Clause<'t> {
                 self.set_name(Some(word), false);
                 self.expect(Some(word));
             }
-            _ if self.length >= 2 && !self.is_direct && TRAILING_TYPES.into_iter().any(is) => {}
+            _ if (!self.is_direct || self.assigned.is_none())
+                && self.name.is_some_and(&knows)
+                && TRAILING_TYPES.into_iter().any(is) => {}
+            _ if self.length >= 2 && !self.is_direct && !is("as") && TRAILING_TYPES.into_iter().any(is) => {}
             _ => self.set_name(Some(word), false),
         }
     }
 
     pub(super) fn sign(&mut self, sign: &str, language: Language, knows: impl Fn(&str) -> bool) {
         match sign {
-            "=" | ":=" | "||=" | "??=" => self.assign(self.declared.or(self.name)),
+            "=" | ":=" | "<-" | "||=" | "??=" => self.assign(self.declared.or(self.name)),
             "=>" if self.is_quoted || language == Language::Php => self.assign(self.name),
             "==" | "===" | "!=" | "!==" | "<>" => self.expect(self.name),
             "||" if language == Language::Sql => self.target = None,

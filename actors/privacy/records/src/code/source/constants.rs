@@ -39,6 +39,9 @@ pub(super) enum Next {
 pub(super) fn next(bytes: &[u8], end: usize) -> Next {
     let bytes = window(bytes, end, 160);
     let mut at = after_spaces(bytes, end);
+    if matches!(bytes[at..], [b'.', b'\r' | b'\n', ..] | [b'.', b'.', b'\r' | b'\n', ..]) {
+        return Next::Item;
+    }
     if bytes.get(at) == Some(&b'.') {
         let name_end = run_end(bytes, at + 1, is_word_byte);
         if !CONVERSIONS.iter().any(|name| name.as_bytes() == &bytes[at + 1..name_end]) {
@@ -55,6 +58,8 @@ pub(super) fn next(bytes: &[u8], end: usize) -> Next {
     match bytes[at..] {
         _ if matches!(bytes.get(following), Some(b')' | b']' | b'}')) => Next::Closer,
         [] | [b',' | b'\n' | b'\r' | b'#', ..] | [b'/', b'/' | b'*', ..] => Next::Item,
+        // The string goes on in the next line.
+        [b'&', b' ', b'_', b'\r' | b'\n', ..] | [b'+', b'\r', ..] => Next::Item,
         [b'"' | b'\'', ..] | [b'+', b' ', b'"' | b'\'', ..] | [b'+', b'"' | b'\'' | b'\n', ..] => Next::Text,
         [b':', b':', ..] | [b'&', b'&', ..] | [b'|', b'|', ..] | [b'-', b'-', ..] | [b'/', b'>', ..] => {
             Next::End

@@ -1,0 +1,74 @@
+//! Values as other languages declare, split and replace them.
+
+use crate::{details::after, marked::check_texts};
+
+#[test]
+fn each_piece_of_a_split_secret_is_masked() {
+    check_texts(&[
+        "SECRET_KEY = (\"«SECRET kQ8vN2xLp7RtY4mZc9»\"\n  \"«SECRET zP5oI8uY2tR7eW1qM4»\")",
+        "DEBUG = True\nSECRET_KEY = (\n    \"«SECRET kQ8vN2xLp7RtY4mZc9»\"\n    \"«SECRET zP5oI8uY2tR7eW1qM4»\"\n)",
+        "config.secret_key = \"«SECRET kQ8vN2xLp7RtY4mZc9»\" \\\n    \"«SECRET zP5oI8uY2tR7eW1qM4»\"",
+        "String apiSecret = \"«SECRET kQ8vN2xLp7RtY4mZc9»\"\n    + \"«SECRET zP5oI8uY2tR7eW1qM4»\"\n    + \"«SECRET Zw==»\";",
+        "<?php\n$api_key = '«SECRET kQ8vN2xLp7RtY4mZc9»'\n    . '«SECRET zP5oI8uY2tR7eW1qM4»';",
+        "<?php\n$api_key = '«SECRET kQ8vN2xLp7RtY4mZc9»' .\n    '«SECRET zP5oI8uY2tR7eW1qM4»';",
+        "Dim apiKey As String = \"«SECRET kQ8vN2xLp7RtY4mZc9»\" & _\n    \"«SECRET zP5oI8uY2tR7eW1qM4»\"",
+        "api.secret=«SECRET kQ8vN2xLp7RtY4mZc9\\»\n  «SECRET zP5oI8uY2tR7eW1qM4»\nother=1",
+    ]);
+}
+
+#[test]
+fn what_follows_a_secret_is_no_piece_of_it() {
+    check_texts(&[
+        "deploy --api-key \"«SECRET kQ8vN2xLp7RtY4mZc9»\" \\\n  \"shop2\"",
+        "docker run -e API_KEY=«SECRET kQ8vN2xLp7RtY4mZc9» \\\n  postgres:16",
+        "name,api_key\n\"web01\",\"«SECRET kQ8vN2xLp7RtY4mZc9»\"\n\"web02\",\"«SECRET zP5oI8uY2tR7eW1qM4»\"",
+        "api_key: \"«SECRET kQ8vN2xLp7RtY4mZc9»\"\n\"web01\": 1",
+    ]);
+}
+
+#[test]
+fn a_declaration_may_have_a_type_or_an_arrow() {
+    check_texts(&[
+        "password <- \"«PASSWORD Wint3rgarten»\"",
+        "Dim password As String = \"«PASSWORD Reg3nbogen»\"",
+        "db_password text := '«PASSWORD Wint3rgarten»';",
+        "DECLARE\n  c_last_name CONSTANT VARCHAR2(30) := '«PERSON Trewin»';\nBEGIN",
+        "DECLARE @password NVARCHAR(50) = N'«PASSWORD Wint3rgarten»';",
+        "my $password = q{«PASSWORD Reg3nbogen»};",
+    ]);
+}
+
+#[test]
+fn a_fallback_is_no_name() {
+    check_texts(&[
+        "const label = firstName ?? \"there\";",
+        "def f(u):\n    customer_name = u.name or \"Walk-in\"\n    return u.get(\"first_name\", \"friend\")\n",
+        "const last_name = entered ?? \"«PERSON Anna Trewin»\";",
+        "const password = entered || \"«PASSWORD guest»\";",
+    ]);
+}
+
+#[test]
+fn a_name_may_be_inverted_without_a_space() {
+    check_texts(&[
+        "Patient,DOB\n\"«PERSON SMITH,JOHN»\",«DATE_OF_BIRTH 01/02/1981»",
+        "Patient: «PERSON ADEYEMI,BOLAJI»",
+        "Pt Name,Policyholder,DOB\n\"«PERSON SMITH,JOHN»\",\"«PERSON OLDENKAMP,MARIT»\",«DATE_OF_BIRTH 01/02/1981»",
+        "owner: SALES,MARKETING",
+    ]);
+}
+
+#[test]
+fn a_short_number_beside_a_count_of_mails_is_a_count() {
+    check_texts(&[
+        "channel,tickets\nemail,1520\nphone,1203\nchat,884",
+        "{'phone': 1203, 'email': 1520}",
+        "{'phone': «PHONE_NUMBER 1203», 'email': '«EMAIL_ADDRESS ann@example.org»'}",
+    ]);
+}
+
+#[test]
+fn the_parts_of_a_joined_name_and_of_an_address_with_a_flat_stay_hidden() {
+    let later = after("PatientName,address\nFUJIWARA^KAITO,\"500 Oak Avenue Apt 4, Portland, OR 97205\"\n");
+    assert_eq!(later("Kaito Fujiwara went to 500 Oak Avenue."), "[PERSON] [PERSON] went to [LOCATION].");
+}
