@@ -43,7 +43,7 @@ const NAMES: [(Uses, &str); 18] = [
          column metadata|column headers|row type",
     ),
     (Uses::ROWS.and(Uses::OUTER_LIST), "rows|records|results|result|data array|data rows|rowset"),
-    (Uses::ROWS.and(Uses::CELLS), "values|row|data"),
+    (Uses::ROWS.and(Uses::CELLS), "values|row|data|column values"),
     (Uses::CELLS, "f|c|cells"),
     (Uses::DATA, "data|string data"),
     (Uses::NAMES, "required|enum|dependent required|dependencies"),

@@ -290,6 +290,7 @@ impl Remembered {
                 drop(index);
                 self.find_name_pairs(text, &mut found);
                 self.find_logins(text, &mut found);
+                self.find_joined_names(text, &mut found);
                 self.find_middle_names(text, &mut found);
                 index = self.read();
             }

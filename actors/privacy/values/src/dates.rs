@@ -34,11 +34,34 @@ impl Date {
             return None;
         }
         let year = text[digits.clone()].parse().ok()?;
-        let date =
-            Self::after_year(text, year, &digits).or_else(|| Self::before_year(text, year, &digits))?;
-        let is_day = (1..=31).contains(&date.day);
-        let is_month = (1..=12).contains(&date.month) || (date.is_ambiguous && date.day <= 12);
-        (is_day && is_month && begins_word(text.as_bytes(), date.span.start)).then_some(date)
+        Self::after_year(text, year, &digits)
+            .or_else(|| Self::before_year(text, year, &digits))
+            .or_else(|| Self::without_signs(text, year, &digits))
+            .filter(|date| date.is_valid(text))
+    }
+
+    /// Returns the dates in this century and the last that end in two digits of their year: `2.1.81`, `02-Jan-81`.
+    pub fn with_short_year(text: &str, digits: Range<usize>) -> impl Iterator<Item = Self> {
+        let year = if digits.len() == 2 { number(&text[digits.clone()]) } else { None };
+        let years = year.into_iter().flat_map(|year| [1900, 2000].map(|century| century + u16::from(year)));
+        years
+            .filter_map(move |year| Self::before_year(text, year, &digits))
+            .filter(|date| date.is_valid(text))
+    }
+
+    fn is_valid(&self, text: &str) -> bool {
+        let is_day = (1..=31).contains(&self.day);
+        let is_month = (1..=12).contains(&self.month) || (self.is_ambiguous && self.day <= 12);
+        is_day && is_month && begins_word(text.as_bytes(), self.span.start)
+    }
+
+    /// Reads `02JAN1981`, as SAS prints a date.
+    fn without_signs(text: &str, year: u16, digits: &Range<usize>) -> Option<Self> {
+        let letters = digits.start.checked_sub("JAN".len())?;
+        let month = month_named(text.get(letters..digits.start)?)?;
+        let start = run_start(text.as_bytes(), letters, 2, |byte| byte.is_ascii_digit());
+        let day = number(&text[start..letters])?;
+        Some(Self { span: start..digits.end, year, month, day, is_ambiguous: false })
     }
 
     /// Returns the date that is all of a value, but for a time.

@@ -61,14 +61,14 @@ pub static TRANSLATIONS: &[(&str, &str)] = &[
     ("drivers license", "Führerschein|Fuehrerschein|permis de conduire|permiso de conducir|licencia de conducir|rijbewijs|prawo jazdy|\
         運転免許証|驾驶证|운전면허"),
 
-    // The commonest keys of Arabic, Persian, Hebrew, Hindi, Vietnamese and Indonesian.
+    // The commonest keys of Arabic, Persian, Hebrew, Hindi, Thai, Vietnamese and Indonesian.
     ("first name", "الاسم الأول|الاسم الاول|שם פרטי|पहला नाम|nama depan"),
-    ("last name", "اسم العائلة|نام خانوادگی|اللقب|שם משפחה|उपनाम|nama belakang|nama keluarga"),
-    ("full name", "الاسم الكامل|اسم العميل|שם מלא|שם הלקוח|पूरा नाम|họ và tên|họ tên|tên khách hàng|nama lengkap|nama pelanggan"),
-    ("name", "الاسم|نام|שם|नाम|nama"),
-    ("date of birth", "تاريخ الميلاد|تاریخ تولد|תאריך לידה|जन्म तिथि|जन्मतिथि|ngày sinh|tanggal lahir|tgl lahir"),
-    ("address", "العنوان|آدرس|כתובת|पता|địa chỉ|alamat"),
-    ("phone", "الهاتف|تلفن|الجوال|טלפון|נייד|फ़ोन|फोन|मोबाइल|điện thoại|telepon|nomor hp|no hp"),
+    ("last name", "اسم العائلة|نام خانوادگی|اللقب|שם משפחה|उपनाम|นามสกุล|nama belakang|nama keluarga"),
+    ("full name", "الاسم الكامل|اسم العميل|שם מלא|שם הלקוח|पूरा नाम|ชื่อ-นามสกุล|ชื่อ-สกุล|ชื่อลูกค้า|họ và tên|họ tên|tên khách hàng|nama lengkap|nama pelanggan"),
+    ("name", "الاسم|نام|שם|नाम|ชื่อ|nama"),
+    ("date of birth", "تاريخ الميلاد|تاریخ تولد|תאריך לידה|जन्म तिथि|जन्मतिथि|วันเกิด|วันเดือนปีเกิด|ngày sinh|tanggal lahir|tgl lahir"),
+    ("address", "العنوان|آدرس|כתובת|पता|ที่อยู่|địa chỉ|alamat"),
+    ("phone", "الهاتف|تلفن|الجوال|טלפון|נייד|फ़ोन|फोन|मोबाइल|โทรศัพท์|เบอร์โทร|เบอร์โทรศัพท์|điện thoại|telepon|nomor hp|no hp"),
     ("password", "كلمة المرور|رمز عبور|كلمة السر|סיסמה|पासवर्ड|mật khẩu|kata sandi"),
     ("national id", "رقم الهوية|תעודת זהות|CCCD|CMND|nomor ktp|no ktp"),
 

@@ -2,6 +2,7 @@
 
 use std::ops::Range;
 
+use aesp_decode::words::{is_letter_at, run_end, run_start};
 use aesp_records::is_among;
 
 use crate::{captions, couples, everyday, given_names, places, plausible};
@@ -315,4 +316,19 @@ pub fn is_inverted_without_space(value: &str) -> bool {
         && plausible::full_name(&spaced)
         && !everyday::is_business_phrase(&spaced)
         && is_sure()
+}
+
+/// Returns the words of ASCII that are made of two capitalised ones: `AnnTrewin`.
+pub fn joined_pairs(text: &str) -> impl Iterator<Item = [Range<usize>; 2]> {
+    const MAX_BYTES: usize = 24;
+    let bytes = text.as_bytes();
+    let is_small = |byte: u8| byte.is_ascii_lowercase();
+    let joints =
+        (1..bytes.len()).filter(move |at| bytes[*at].is_ascii_uppercase() && is_small(bytes[at - 1]));
+    joints.filter_map(move |joint| {
+        let start = run_start(bytes, joint, MAX_BYTES, is_small).checked_sub(1)?;
+        let end = run_end(bytes, joint + 1, is_small);
+        let is_whole = !is_letter_at(bytes, end) && (start == 0 || !is_letter_at(bytes, start - 1));
+        (bytes[start].is_ascii_uppercase() && is_whole).then_some([start..joint, joint..end])
+    })
 }

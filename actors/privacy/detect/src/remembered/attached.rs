@@ -3,7 +3,7 @@
 use std::ops::Range;
 
 use aesp_fingerprint::next_part;
-use aesp_values::{everyday, file_names::is_in_file_name, given_names::is_also_word};
+use aesp_values::{everyday, file_names::is_in_file_name, given_names::is_also_word, names};
 
 use super::{PERSON, Remembered};
 use crate::{Error, error::Budget};
@@ -50,6 +50,19 @@ impl Remembered {
             if !surname.is_empty() && is_given() && self.is_name_in_cell(surname) {
                 found(sign - given.len()..sign, PERSON);
                 found(sign + 1..sign + 1 + surname.len(), PERSON);
+            }
+        }
+    }
+
+    /// Reports two hidden names that are written as one word: `AnnTrewin`.
+    pub(super) fn find_joined_names(&self, text: &str, found: &mut impl FnMut(Range<usize>, &str)) {
+        for [first, second] in names::joined_pairs(text) {
+            let words = [&text[first.clone()], &text[second.clone()]];
+            if words.into_iter().any(everyday::is_distinctive)
+                && words.into_iter().all(|word| self.is_hidden_name(word))
+            {
+                found(first, PERSON);
+                found(second, PERSON);
             }
         }
     }

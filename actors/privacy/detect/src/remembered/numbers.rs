@@ -38,7 +38,9 @@ impl Remembered {
                 found(range, &index.type_names[value.data_type]);
             } else if has_births
                 && let Some(date) = Date::around(text, start..at)
-                && self.birth_date(&index, &date).is_some()
+                    .into_iter()
+                    .chain(Date::with_short_year(text, start..at))
+                    .find(|date| self.birth_date(&index, date).is_some())
             {
                 found(date.span, DATE_OF_BIRTH);
             }

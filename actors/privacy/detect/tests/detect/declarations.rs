@@ -72,3 +72,22 @@ fn the_parts_of_a_joined_name_and_of_an_address_with_a_flat_stay_hidden() {
     let later = after("PatientName,address\nFUJIWARA^KAITO,\"500 Oak Avenue Apt 4, Portland, OR 97205\"\n");
     assert_eq!(later("Kaito Fujiwara went to 500 Oak Avenue."), "[PERSON] [PERSON] went to [LOCATION].");
 }
+
+#[test]
+fn a_joined_name_and_a_short_date_stay_hidden() {
+    let later = after("first_name,last_name,dob\nKaito,Fujiwara,1981-01-02\nMark,Price,\n");
+    assert_eq!(later("KaitoFujiwara, MarkPrice, KaitoTools"), "[PERSON][PERSON], MarkPrice, KaitoTools");
+    for date in ["02JAN1981", "1/2/81", "02.01.81", "2-Jan-81"] {
+        assert_eq!(later(&format!("since {date}, or 3/2/81")), "since [DATE_OF_BIRTH], or 3/2/81");
+    }
+}
+
+#[test]
+fn further_keys_and_calls_are_known() {
+    check_texts(&[
+        "ชื่อ,นามสกุล,วันเกิด,เบอร์โทร\n«PERSON สมชาย»,«PERSON ใจดี»,«DATE_OF_BIRTH 1981-01-02»,«PHONE_NUMBER 0812345678»",
+        "{'columnnames': ['id', 'last_name'], 'columntypes': ['int', 'text'], 'columnvalues': [1, '«PERSON Trewin»']}",
+        "ftplib.FTP(\"host\", \"ann\", \"«PASSWORD Xk29dlq7»\")",
+        "left a message, mob «PHONE_NUMBER 07700900123»",
+    ]);
+}

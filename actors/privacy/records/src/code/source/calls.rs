@@ -104,9 +104,8 @@ pub(super) fn call(path: &str) -> Call<'_> {
         "encode" if is_owned_by(&["encoder", "Encoder"]) => Call::Wraps,
         "hash" | "hashSync" | "make" | "create" if is_owned_by(&HASHERS_OWNERS) => Call::Hashes,
         _ if HASHERS.contains(&name) => Call::Hashes,
-        "mysqli" | "mysqli_connect" | "mysql_connect" | "PDO" | "getConnection" | "Sequelize" => {
-            Call::Connects
-        }
+        "mysqli" | "mysqli_connect" | "mysql_connect" | "PDO" | "getConnection" | "Sequelize" | "FTP"
+        | "FTP_TLS" => Call::Connects,
         "connect" if is_owned_by(&["DBI", "mysql", "MySQL", "pymssql"]) => Call::Connects,
         "begin" | "softAP" if owner == "WiFi." => Call::LogsIn,
         "sign" | "verify" | "encode" | "decode" if is_owned_by(&["jwt.", "JWT.", "JWT::"]) => Call::Signs,
