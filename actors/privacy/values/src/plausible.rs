@@ -8,9 +8,9 @@ use crate::{checksums::digits, dates, masks::is_masked, names, passwords, source
 
 /// What stands in a field that has no value.
 #[rustfmt::skip]
-const ABSENT: [&str; 23] = [
+const ABSENT: [&str; 26] = [
     "none", "null", "nil", "n/a", "na", "nan", "unknown", "undefined", "true", "false", "yes", "string", "str", "required", "optional",
-    "redacted", "hidden", "empty", "not set", "not provided", "anonymous", "tbd", "\\N",
+    "redacted", "hidden", "empty", "not set", "not provided", "anonymous", "tbd", "\\N", "missing", "same as above", "not available",
 ];
 #[rustfmt::skip]
 const NOT_IN_NAMES: [&str; 32] = [

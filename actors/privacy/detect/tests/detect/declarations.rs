@@ -91,3 +91,13 @@ fn further_keys_and_calls_are_known() {
         "left a message, mob «PHONE_NUMBER 07700900123»",
     ]);
 }
+
+#[test]
+fn placeholders_and_remarks_are_no_values() {
+    check_texts(&[
+        "Set `DB_PASSWORD=<your password>` in `.env`.",
+        "Address: same as above",
+        "INFO  first name: missing",
+        "def order():\n    return {\"last_name\": \"ascending\"}\n",
+    ]);
+}

@@ -20,10 +20,14 @@ const BRACKET_BYTES: usize = 256;
 pub(super) fn bare(input: Input<'_, '_>, head: &Head<'_>, limit: usize) -> Option<Value<'static>> {
     let text = input.text;
     let start = head.value;
-    if let Some(bracketed) = angle_brackets(markup::after(text, start, BRACKET_BYTES))
-        && in_angle_brackets(bracketed).is_some()
-    {
-        return Some(data(start..start + bracketed.len()));
+    if let Some(bracketed) = angle_brackets(markup::after(text, start, BRACKET_BYTES)) {
+        if in_angle_brackets(bracketed).is_some() {
+            return Some(data(start..start + bracketed.len()));
+        }
+        // A placeholder of several words.
+        if bracketed.contains(' ') && !bracketed.contains(['=', '@', '"']) {
+            return None;
+        }
     }
     if let Some(closer) = closer_of(&text[start..]) {
         let inside =
@@ -130,7 +134,8 @@ pub(super) fn angle_brackets(text: &str) -> Option<&str> {
     };
     let line = text.lines().next()?;
     let (bracketed, rest) = line.split_at(line.find(closer)? + closer.len());
-    let is_whole = rest.is_empty() || rest.starts_with([' ', '\t', ',', ';', '.', ')', '}', '"', '\'', '\\']);
+    let is_whole =
+        rest.is_empty() || rest.starts_with([' ', '\t', ',', ';', '.', ')', '}', '"', '\'', '`', '\\']);
     (is_whole && !rest.contains("</")).then_some(bracketed)
 }
 
