@@ -19,6 +19,8 @@ pub struct Alias<'q> {
     pub name: &'q str,
     /// The columns whose values it shows.
     pub columns: Vec<&'q str>,
+    /// Whether it counts rows.
+    pub is_count: bool,
 }
 
 /// The words, strings and signs of a query, without its comments.
@@ -88,7 +90,9 @@ impl Item {
         let is_column = has_name && (expression.is_empty() || expression.ends_with('.'));
         let results = results(without_window(selected(if is_renamed { expression } else { whole })));
         let columns = results.into_iter().flat_map(shown_columns).collect();
-        Alias { name: if is_renamed || is_column { name } else { "" }, columns }
+        let is_count =
+            expression.split_once('(').is_some_and(|(function, _)| is_among(&["count", "sum"], function));
+        Alias { name: if is_renamed || is_column { name } else { "" }, columns, is_count }
     }
 }
 
@@ -105,14 +109,14 @@ struct Query<'q> {
 
 impl<'q> Query<'q> {
     fn end_item(&mut self, query: &'q str) -> Option<Alias<'q>> {
-        let Alias { name, columns } = self.item.take()?.column(query);
+        let Alias { name, columns, is_count } = self.item.take()?.column(query);
         if !self.is_union {
             self.names.truncate(self.position);
             self.names.push(name);
         }
         let name = self.names.get(self.position).copied().unwrap_or_default();
         self.position += 1;
-        (!name.is_empty() && !columns.is_empty()).then_some(Alias { name, columns })
+        (!name.is_empty() && (is_count || !columns.is_empty())).then_some(Alias { name, columns, is_count })
     }
 }
 
@@ -166,8 +170,11 @@ fn members_in(query: &str) -> Vec<Alias<'_>> {
                 && token.start - name <= MAX_BYTES
             {
                 let columns = shown_columns(query[value..token.start].trim());
-                members
-                    .push(Alias { name: query[name..value - 1].trim().trim_matches(['\'', '"']), columns });
+                members.push(Alias {
+                    name: query[name..value - 1].trim().trim_matches(['\'', '"']),
+                    columns,
+                    is_count: false,
+                });
             }
             starts.push(token.end);
         }

@@ -82,3 +82,8 @@ fn to_legacy(text: &str, encoding: &'static Encoding) -> Option<Vec<u8>> {
 pub fn windows_bytes(text: &str) -> Option<Vec<u8>> {
     to_legacy(text, WINDOWS_1252)
 }
+
+/// Returns what a text becomes if its UTF-8 is read as Windows-1252: `JosÃ©`.
+pub fn misread(text: &str) -> String {
+    WINDOWS_1252.decode_without_bom_handling(text.as_bytes()).0.into_owned()
+}

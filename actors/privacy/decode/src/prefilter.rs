@@ -32,7 +32,7 @@ pub fn next_sign(bytes: &[u8]) -> Option<usize> {
 #[inline]
 pub fn may_have_literal(text: &[u8], classes: Classes) -> bool {
     text.len() > MAX_SHORT_BYTES
-        || classes.has(Classes::DIGIT.and(Classes::SPACE))
+        || (classes.has(Classes::DIGIT.and(Classes::SPACE)) && !text.iter().all(u8::is_ascii_digit))
         || (classes.has(Classes::CAPITAL) && has_random_capitals(text))
 }
 
@@ -50,7 +50,9 @@ fn has_random_capitals(text: &[u8]) -> bool {
             return true;
         };
         let capitals = within(block, b'A', b'Z') & within(before, b'A', u8::MAX);
-        inner += (capitals >> (start + BLOCK_BYTES - end)).count_ones();
+        if capitals != 0 {
+            inner += (capitals >> (start + BLOCK_BYTES - end)).count_ones();
+        }
         start = end;
     }
     inner >= 2

@@ -23,7 +23,7 @@ mod listed_lines;
 mod locales;
 mod maps;
 mod name_forms;
-mod names;
+pub(crate) mod names;
 mod ordinary;
 pub(crate) mod plain_copy;
 mod prose;

@@ -35,7 +35,7 @@ use self::{
     web_keys::WebKey,
 };
 use crate::{
-    Error, Place,
+    Detector, Error, Place,
     evidence::{Running, is_running},
 };
 
@@ -103,7 +103,12 @@ impl<'d> Labels<'d> {
         Ok(finder.found)
     }
 
-    pub(crate) fn of_text(keys: &'d Keys, events: &[Event<'_>], text: &Leaf<'_>) -> Result<Self, Error> {
+    pub(crate) fn of_text(
+        detector: &'d Detector,
+        events: &[Event<'_>],
+        text: &Leaf<'_>,
+    ) -> Result<Self, Error> {
+        let keys = &*detector.keys;
         let mut signs = Signs::default();
         for event in events {
             let (Event::Open { key, .. } | Event::Value(Value { key, .. })) = event else { continue };
@@ -114,7 +119,7 @@ impl<'d> Labels<'d> {
             }
             if let Event::Value(value) = event {
                 signs.note_value(
-                    keys,
+                    detector,
                     uses,
                     key.as_deref().unwrap_or_default(),
                     &text.text[value.span.clone()],

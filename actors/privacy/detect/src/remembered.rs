@@ -192,6 +192,12 @@ impl Remembered {
         let mut respelled = Vec::new();
         if matches!(finding.data_type.name.as_str(), PERSON | "LOCATION") {
             respelled.extend(values.iter().filter_map(|value| names::with_digraphs(value)));
+            respelled.extend(
+                values
+                    .iter()
+                    .filter(|value| value.contains(is_lost))
+                    .map(|value| aesp_decode::charset::misread(value)),
+            );
             let directed =
                 Vec::from_iter(values.iter().filter_map(|value| postal::with_other_direction(value)));
             let streets = values.iter().copied().chain(directed.iter().map(String::as_str));

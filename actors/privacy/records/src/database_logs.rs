@@ -5,7 +5,7 @@ use std::{borrow::Cow, ops::Range};
 use aesp_record_model::{Container, Escapes, Form, Input, Records, Value};
 use memchr::memmem;
 
-use crate::{code, tables::tuples};
+use crate::{code, statement_logs::bound_columns, tables::tuples};
 
 const KEY: &str = "Key (";
 const EQUALS: &str = ")=(";
@@ -52,23 +52,6 @@ fn parameter_rows<'t>(text: &'t str, mut at: usize, columns: &[&'t str], records
     }
 }
 
-/// Returns the column of each placeholder in a statement, or in the first row of an `INSERT`.
-fn bound_columns(statement: &str) -> Vec<&str> {
-    const MARKS: [char; 3] = ['?', '%', '$'];
-    if let Some((head, values)) = statement.split_once(") VALUES (") {
-        let columns = head.split(", ").map(column_name).zip(values.split(", "));
-        return columns.filter(|(_, value)| value.contains(MARKS)).map(|(column, _)| column).collect();
-    }
-    let mut columns = Vec::new();
-    for before in statement.split(MARKS) {
-        let mut words = before.rsplit(|sign: char| !sign.is_alphanumeric() && sign != '_');
-        let name =
-            words.find(|word| word.len() > 1 && !["LIKE", "ILIKE", "NOT", "IN", "lower"].contains(word));
-        columns.push(name.or(columns.last().copied()).unwrap_or_default());
-    }
-    columns
-}
-
 /// Reads the parameters that Rails logs after a statement: `… VALUES ($1)  [["last_name", "Quill"]]`.
 pub(crate) fn binds<'t>(input: Input<'t, '_>, records: &mut Records<'t>) {
     let text = input.text;
@@ -109,7 +92,7 @@ pub(crate) fn violated_keys<'t>(input: Input<'t, '_>, records: &mut Records<'t>)
 }
 
 /// Also reads `"lastName"` and `lower(email::text)`.
-fn column_name(column: &str) -> &str {
+pub(crate) fn column_name(column: &str) -> &str {
     let inner = column.rsplit('(').next().unwrap_or(column);
     inner.split([':', ')']).next().unwrap_or(inner).trim_matches(['"', '\\'])
 }

@@ -1,5 +1,5 @@
 //! JSON whose escapes hide it from the other readers: in a query, in a shell's single quotes, or in a table without a known heading.
-//! The caller reads it decoded.
+//! The caller reads it decoded, and so a URL that is the value of another's query.
 
 use aesp_record_model::{Container, Escapes, Form, Records, Value, shell_apostrophe, words::begins_with};
 
@@ -7,14 +7,14 @@ const ENCODED_STARTS: [&str; 3] = ["%7B%22", "%5B%7B%22", "{%22"];
 
 /// Adds a value for each such document.
 pub(crate) fn read(text: &str, records: &mut Records<'_>) {
+    nested_queries(text, records);
     let mut read_to = 0;
     for start in memchr::memchr2_iter(b'%', b'{', text.as_bytes()) {
         let (before, rest) = text.split_at(start);
         let (length, escapes) = match before.as_bytes() {
             _ if start < read_to => continue,
             [.., b'='] if ENCODED_STARTS.iter().any(|opener| begins_with(rest, opener)) => {
-                let is_end = |sign: char| sign <= ' ' || "&\"<>;#\\".contains(sign);
-                (rest.find(is_end).unwrap_or(rest.len()), Escapes::Percent)
+                (rest.find(ends_query_value).unwrap_or(rest.len()), Escapes::Percent)
             }
             [.., b' ', b'\''] => in_single_quotes(rest.as_bytes()),
             [.., b',' | b';' | b'\t' | b'\n', b'"'] if rest.starts_with("{\"\"") => in_cell(rest),
@@ -24,6 +24,35 @@ pub(crate) fn read(text: &str, records: &mut Records<'_>) {
         if escapes != Escapes::None {
             records.open(None, Container::Record, start);
             records.value(Value { key: None, span: start..read_to, form: Form::Data, escapes });
+            records.close(read_to);
+        }
+    }
+}
+
+fn ends_query_value(sign: char) -> bool {
+    sign <= ' ' || "&\"<>;#\\".contains(sign)
+}
+
+/// Adds each value of a query that has an encoded `?`: `next=%2Freset%3Ftoken%3D…`.
+fn nested_queries(text: &str, records: &mut Records<'_>) {
+    let mut read_to = 0;
+    for at in memchr::memchr_iter(b'%', text.as_bytes()) {
+        if at < read_to || !begins_with(&text[at..], "%3F") {
+            continue;
+        }
+        let before = text[read_to..at].trim_end_matches(|sign| sign != '=' && !ends_query_value(sign));
+        let start = read_to + before.len();
+        read_to = text[at..]
+            .find(|sign| ends_query_value(sign) || sign == '\'')
+            .map_or(text.len(), |length| at + length);
+        if before.ends_with('=') && !ENCODED_STARTS.iter().any(|opener| begins_with(&text[start..], opener)) {
+            records.open(None, Container::Record, start);
+            records.value(Value {
+                key: None,
+                span: start..read_to,
+                form: Form::Data,
+                escapes: Escapes::Percent,
+            });
             records.close(read_to);
         }
     }

@@ -29,6 +29,7 @@ mod side_by_side;
 mod slots;
 mod snapshot;
 mod sql_cases;
+mod statement_logs;
 mod tables;
 
 pub use aesp_record_model::{

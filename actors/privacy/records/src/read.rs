@@ -27,7 +27,7 @@ use crate::{
     blame,
     code::{self, Language, Passage, Role, Syntax},
     config, database_logs, escaped_json, forms, headed, leaders, multipart, passwd, php, printed_strings,
-    redis, side_by_side, snapshot, sql_cases, tables,
+    redis, side_by_side, snapshot, sql_cases, statement_logs, tables,
 };
 
 /// How deep texts are read in texts, as in a string in a diff in a code fence. Each level reads its bytes once more.
@@ -47,6 +47,7 @@ pub fn read<'t>(text: &'t str, vocabulary: &dyn Vocabulary) -> Records<'t> {
     read_text(Input { start: at, ..input }, None, 0, &mut records);
     escaped_json::read(text, &mut records);
     blame::authors(input, &mut records);
+    statement_logs::read(input, &mut records);
     read_answers(input, &mut records);
     snapshot::read(input, &mut records);
     records.include_titles(text);

@@ -42,8 +42,12 @@ pub fn name_or_couple(value: &str) -> bool {
 
 /// For `full_name`, under which code hosts keep a repository's path: `Acme/Hello-World`. Airlines write `BYRON/ADA`.
 pub fn name_not_path(value: &str) -> bool {
-    let is_path = value.contains('/') && !value.contains(' ') && value.contains(char::is_lowercase);
-    !is_path && name_or_couple(value)
+    !is_path(value) && name_or_couple(value)
+}
+
+/// Returns whether a value is like `Acme/Hello-World`.
+pub fn is_path(value: &str) -> bool {
+    value.contains('/') && !value.contains(' ') && value.contains(char::is_lowercase)
 }
 
 /// For keys such as `owner`, whose value may as well be a role or a firm.

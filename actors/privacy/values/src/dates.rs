@@ -4,12 +4,21 @@ use std::ops::Range;
 
 use aesp_decode::words::{begins_word, is_letter_at, run_end, run_start, stands_apart};
 
-/// English, then German where that differs.
+/// English, then German, French, Spanish, Italian and Dutch where those differ.
 #[rustfmt::skip]
 const MONTHS: [&[&str]; 12] = [
-    &["january", "jan", "januar"], &["february", "feb", "februar"], &["march", "mar", "märz"], &["april", "apr"], &["may", "mai"],
-    &["june", "jun", "juni"], &["july", "jul", "juli"], &["august", "aug"], &["september", "sep", "sept"], &["october", "oct", "oktober"],
-    &["november", "nov"], &["december", "dec", "dezember"],
+    &["january", "jan", "januar", "janvier", "enero", "gennaio", "januari"],
+    &["february", "feb", "februar", "février", "febrero", "febbraio", "februari"],
+    &["march", "mar", "märz", "mars", "marzo", "maart"],
+    &["april", "apr", "avril", "abril", "aprile"],
+    &["may", "mai", "mayo", "maggio", "mei"],
+    &["june", "jun", "juni", "juin", "junio", "giugno"],
+    &["july", "jul", "juli", "juillet", "julio", "luglio"],
+    &["august", "aug", "août", "agosto", "augustus"],
+    &["september", "sep", "sept", "septembre", "septiembre", "settembre"],
+    &["october", "oct", "oktober", "octobre", "octubre", "ottobre"],
+    &["november", "nov", "novembre", "noviembre"],
+    &["december", "dec", "dezember", "décembre", "diciembre", "dicembre"],
 ];
 /// More than any day or month has.
 const MAX_WORD_BYTES: usize = 10;
@@ -37,6 +46,7 @@ impl Date {
         Self::after_year(text, year, &digits)
             .or_else(|| Self::before_year(text, year, &digits))
             .or_else(|| Self::without_signs(text, year, &digits))
+            .or_else(|| Self::with_units(text, year, &digits))
             .filter(|date| date.is_valid(text))
     }
 
@@ -53,6 +63,18 @@ impl Date {
         let is_day = (1..=31).contains(&self.day);
         let is_month = (1..=12).contains(&self.month) || (self.is_ambiguous && self.day <= 12);
         is_day && is_month && begins_word(text.as_bytes(), self.span.start)
+    }
+
+    /// Reads `1981年1月2日`, as Chinese and Japanese write a date.
+    fn with_units(text: &str, year: u16, digits: &Range<usize>) -> Option<Self> {
+        let number_before = |unit: char, start: usize| {
+            let end = run_end(text.as_bytes(), start, |byte| byte.is_ascii_digit());
+            text[end..].starts_with(unit).then_some((number(&text[start..end])?, end + unit.len_utf8()))
+        };
+        let rest = text[digits.end..].strip_prefix('年')?;
+        let (month, start) = number_before('月', text.len() - rest.len())?;
+        let (day, end) = number_before('日', start)?;
+        Some(Self { span: digits.start..end, year, month, day, is_ambiguous: false })
     }
 
     /// Reads `02JAN1981`, as SAS prints a date.
@@ -88,11 +110,16 @@ impl Date {
     }
 
     fn before_year(text: &str, year: u16, digits: &Range<usize>) -> Option<Self> {
-        let second = word_before(text, digits.start)?;
-        let mut first = word_before(text, second.start)?;
-        if &text[first.clone()] == "of" {
-            first = word_before(text, first.start)?;
-        }
+        let telling_word_before = |at: usize| {
+            let word = word_before(text, at)?;
+            if matches!(&text[word.clone()], "of" | "de") {
+                word_before(text, word.start)
+            } else {
+                Some(word)
+            }
+        };
+        let second = telling_word_before(digits.start)?;
+        let first = telling_word_before(second.start)?;
         let span = first.start..digits.end;
         let has_signs = text[first.end..second.start] == text[second.end..digits.start]
             && matches!(&text[first.end..second.start], "." | ". " | "/" | "-");
@@ -146,7 +173,7 @@ fn word_before(text: &str, at: usize) -> Option<Range<usize>> {
     let bytes = text.as_bytes();
     let end = run_start(bytes, at, MAX_GAP_BYTES, |byte| b" .,/-".contains(&byte));
     let start = run_start(bytes, end, MAX_WORD_BYTES, |byte| {
-        byte.is_ascii_alphanumeric() || "ä".as_bytes().contains(&byte)
+        byte.is_ascii_alphanumeric() || "äéû".as_bytes().contains(&byte)
     });
     (end < at && start < end && text.is_char_boundary(start)).then_some(start..end)
 }
@@ -156,7 +183,7 @@ fn number(digits: &str) -> Option<u8> {
 }
 
 fn ordinal(word: &str) -> Option<u8> {
-    number(["st", "nd", "rd", "th"].iter().find_map(|ending| word.strip_suffix(ending)).unwrap_or(word))
+    number(["st", "nd", "rd", "th", "er"].iter().find_map(|ending| word.strip_suffix(ending)).unwrap_or(word))
 }
 
 fn month_named(word: &str) -> Option<u8> {

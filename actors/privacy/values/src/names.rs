@@ -3,7 +3,7 @@
 use std::ops::Range;
 
 use aesp_decode::words::{is_letter_at, run_end, run_start};
-use aesp_records::is_among;
+use aesp_records::{is_among, is_particle};
 
 use crate::{captions, couples, everyday, given_names, places, plausible};
 
@@ -331,4 +331,30 @@ pub fn joined_pairs(text: &str) -> impl Iterator<Item = [Range<usize>; 2]> {
         let is_whole = !is_letter_at(bytes, end) && (start == 0 || !is_letter_at(bytes, start - 1));
         (bytes[start].is_ascii_uppercase() && is_whole).then_some([start..joint, joint..end])
     })
+}
+
+/// Returns whether a word is a surname such as `al-Rashid`, `d'Angelo` or `deVries`.
+pub fn has_joined_particle(word: &str) -> bool {
+    let rest = word.trim_start_matches(|letter: char| letter.is_ascii_lowercase());
+    let particle = &word[..word.len() - rest.len()];
+    match rest.strip_prefix(['-', '\'', '’']) {
+        Some(name) => (1..=4).contains(&particle.len()) && name.starts_with(char::is_uppercase),
+        None => rest.starts_with(char::is_uppercase) && (particle == "du" || is_particle(particle)),
+    }
+}
+
+/// Returns whether a word is made of titles or initials, so that its dot ends no sentence: `Dr.-Ing.`, `J.R.R.`.
+pub fn is_abbreviation(word: &str) -> bool {
+    let mut parts = word.split(['.', '-']).filter(|part| !part.is_empty());
+    is_title(word) || parts.clone().any(is_title) || parts.all(|part| part.chars().count() == 1)
+}
+
+/// Returns the length of the former name that follows a name, or 0: ` (née Kovacs)`, ` geb. Kovacs`.
+pub fn former_name_length(rest: &str) -> usize {
+    let remark = rest.trim_start_matches([' ', ',']);
+    let Some((_, after)) = remark.split_once(' ').filter(|_| gives_former_name(remark)) else { return 0 };
+    let words = after.split([')', ']', ',', ';', '|', '\r', '\n']).next().unwrap_or_default();
+    let name = plausible::leading_name(words).trim_end_matches('.');
+    let end = rest.len() - after.len() + name.len();
+    end + usize::from(remark.starts_with(['(', '[']) && rest[end..].starts_with([')', ']']))
 }

@@ -123,3 +123,10 @@ pub fn is_no_verdict(word: &str) -> bool {
     ];
     !is_among(&VERDICTS, word) && !word.ends_with("ed") && plausible::password(word)
 }
+
+/// For keys such as `recovery_codes`, whose value may be one code, several, or one in groups.
+pub fn are_recovery_codes(value: &str) -> bool {
+    let with_digits = value.split_ascii_whitespace().filter(|code| plausible::has_digit(code)).count();
+    let joined = value.replace([' ', '\n'], "-");
+    value.len() >= 8 && 2 * with_digits > value.split_ascii_whitespace().count() && plausible::secret(&joined)
+}

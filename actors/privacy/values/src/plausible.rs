@@ -2,7 +2,7 @@
 
 use std::net::Ipv4Addr;
 
-use aesp_records::{is_among, is_generated, is_particle, is_particle_in_name};
+use aesp_records::{is_among, is_generated, is_particle_in_name};
 
 use crate::{checksums::digits, dates, masks::is_masked, names, passwords, source_code};
 
@@ -114,17 +114,18 @@ pub fn leading_name(text: &str) -> &str {
     let mut end = 0;
     for (position, word) in text.split(' ').take(8).enumerate() {
         if word.starts_with(|first: char| first.is_alphabetic() && !first.is_lowercase())
-            || has_joined_particle(word)
+            || names::has_joined_particle(word)
             || (word.starts_with('?') && names::has_lost_letters(word))
         {
             end = at + word.len();
             // After the surname it is a title too: `Palsson, Master. Gosta`.
             let follows_surname = text[..at].ends_with(", ");
-            if word.len() > 5 && word.ends_with('.') && !names::is_title(word) && !follows_surname {
+            if word.len() > 5 && word.ends_with('.') && !names::is_abbreviation(word) && !follows_surname {
                 break;
             }
         } else if !(is_particle_in_name(word)
             || names::is_title(word)
+            || (position > 0 && matches!(word, "v." | "d." | "v.d."))
             || (position == 1 && names::is_nickname(word)))
         {
             break;
@@ -132,16 +133,6 @@ pub fn leading_name(text: &str) -> &str {
         at += word.len() + 1;
     }
     if end == 0 && !text.trim_end().contains(' ') { text } else { &text[..end] }
-}
-
-/// Returns whether a word is a surname such as `al-Rashid`, `d'Angelo` or `deVries`.
-pub fn has_joined_particle(word: &str) -> bool {
-    let rest = word.trim_start_matches(|letter: char| letter.is_ascii_lowercase());
-    let particle = &word[..word.len() - rest.len()];
-    match rest.strip_prefix(['-', '\'', '’']) {
-        Some(name) => (1..=4).contains(&particle.len()) && name.starts_with(char::is_uppercase),
-        None => rest.starts_with(char::is_uppercase) && (particle == "du" || is_particle(particle)),
-    }
 }
 
 /// For keys such as `city`.

@@ -31,7 +31,12 @@ impl Keys {
                 found.entry(name).or_insert(column);
             }
         }
+        // A count that is named after its column is read as `count_phone` is, unless a column has that name too.
+        let names = aliases.iter().filter(|alias| alias.is_count).map(|alias| alias.name.to_lowercase());
+        let counts =
+            Vec::from_iter(names.filter(|name| self.is_sensitive(name) && !found.contains_key(name)));
         found.retain(|alias, column| self.hides(alias, column));
+        found.extend(counts.into_iter().map(|name| (name.clone(), format!("count_{name}"))));
         found
     }
 

@@ -171,6 +171,7 @@ pub(super) static ROWS: &[Row] = &[
     PASSWORD.at("jdbc:oracle:").alone(0.85, r"jdbc:oracle:\w+:\w+/(?<v>[^\s@]{1,128})@").check(plausible::password)
         .examples(&["jdbc:oracle:thin:app/«{a12}»@//db:1521/crm", "jdbc:oracle:thin:@//db:1521/crm"]),
     PASSWORD.check(plausible::pin).fields("pin").examples(&["PIN: «4921»", "reset_pin: 13", "pin: latest"]),
+    PASSWORD.check(plausible::password_not_word).fields("security credentials").examples(&["java.naming.security.credentials=«Wint3rx9»"]),
     PASSWORD.at("password is|--password ").alone(0.7, r#"(?i:password is:?|--password) ["']?(?<v>[^\s"']{5,}[^\s"'.,])(?<r>)"#).check(plausible::password_not_word)
         .examples(&["My password is «hunter22».", "The password is incorrect."]),
     PASSWORD.at("password |pw is|pwd ").check(plausible::password_not_count)
@@ -179,6 +180,9 @@ pub(super) static ROWS: &[Row] = &[
     PASSWORD.at("your password to |my password to |his password to |her password to ").check(plausible::password_not_count)
         .alone(0.7, r#"(?i:[a-z]+ password to) ["'`]?(?<v>[^\s"'`]{5,}[^\s"'`.,])(?<r>)"#)
         .examples(&["I reset your password to «Wint3rx».", "Use your password to unlock it."]),
+    PASSWORD.at("password |passwort ").check(plausible::password_not_count)
+        .alone(0.7, r"(?i:passwor[dt] (?:is(?: now)?|ist|lautet|(?:was |has been )?(?:changed |reset |set )?to)):? ?(?:<[a-z][^<>]{0,160}>){1,2}(?<v>[^\s<]{6,128})(?<r></)")
+        .examples(&["Your password is <strong>«Wint3rx!»</strong>", "Your password is <b>required</b>"]),
     PASSWORD.at("password is: ").alone(0.7, r"(?i:password is): +(?<v>[A-Za-z]{4,64})(?<r>\.?\r?(?:\n|$))").check(passwords::is_no_verdict)
         .examples(&["Your password is: «tiger»\nThanks", "The password is: invalid", "Your password is: too short"]),
     PASSWORD.at("passwort ist|passwort lautet|kennwort ist|kennwort lautet|de passe est|contraseña es|senha é|password è|wachtwoord is").check(plausible::password_not_word)
@@ -210,8 +214,8 @@ pub(super) static ROWS: &[Row] = &[
     GENERIC.check(plausible::random_secret).fields("token|auth|authorization|credential|session key|github pat|gh pat|gitlab pat|devops pat").examples(&["token=«{h24}»", "token: hello", "next_page_token={h24}"]),
     GENERIC.check(plausible::seed_phrase).fields("mnemonic|mnemonic phrase|seed phrase|recovery phrase")
         .examples(&["id: 1\nmnemonic: «legal winner thank year wave sausage worth useful legal winner thank yellow»\n", "mnemonic: mov"]),
-    GENERIC.check(|value| value.len() >= 8 && plausible::has_digit(value) && plausible::secret(value)).fields("recovery code|backup code")
-        .examples(&["recovery_code: «8f3k-2m9x»", "backup_codes: 10"]),
+    GENERIC.check(passwords::are_recovery_codes).fields("recovery code|backup code")
+        .examples(&["recovery_code: «8f3k-2m9x»", "backup_codes: 10", "{\"recovery_codes\": \"«8f3k-29dk 77ab-c01z»\"}", "backup_codes: 10 codes left"]),
     GENERIC.check(plausible::random_key).fields("app key|application key|auth key|logged in key|nonce key|hmac key|aes key|fernet key|crypt key|\
             cipher key|cookie key|validation key|decryption key|activation key|admin key|service key|service role key|subscription key|\
             webhook key|deploy key|unseal key|openai key|stripe key|sendgrid key|mailgun key|\

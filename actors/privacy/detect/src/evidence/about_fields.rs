@@ -8,7 +8,7 @@ use aesp_data_types::{
 use aesp_decode::json::Leaf;
 use aesp_records::Form;
 use aesp_values::{
-    given_names,
+    couples, given_names,
     names::{is_keyword_name, is_written_as_name},
     source_code,
 };
@@ -41,6 +41,10 @@ impl<'d> Evidence<'d> {
             return key;
         }
         let name = Self::key_text(&self.labels, scope, leaf);
+        // Nor is its path.
+        if scope.parent.role == Role::Thing && name == "full_name" && couples::is_path(leaf.text) {
+            return Key { rules: &[], ..key };
+        }
         // A result may describe its columns, each with a `name`.
         if name == "name" && self.detector.keys.is_alias(name) && is_column_name(leaf.text) {
             return Key { rules: &[], weak: key.rules.first().map(|rule| &**rule), ..key };

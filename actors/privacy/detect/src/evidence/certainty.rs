@@ -91,7 +91,7 @@ fn is_plain_word(value: &str) -> bool {
 }
 
 fn is_name(value: &str, form: Form) -> bool {
-    let is_lower = value.starts_with(char::is_lowercase) && !plausible::has_joined_particle(value);
+    let is_lower = value.starts_with(char::is_lowercase) && !names::has_joined_particle(value);
     value.contains(' ') || !(is_lower || (form == Form::Literal && value.is_ascii()))
 }
 

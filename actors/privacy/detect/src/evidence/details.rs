@@ -153,7 +153,7 @@ impl<'d> Evidence<'d> {
         leaf.form() == Form::Data
             && (unlisted::may_be_name(leaf.text)
                 || names::is_caseless(leaf.text)
-                || plausible::has_joined_particle(leaf.text))
+                || names::has_joined_particle(leaf.text))
             && remembered.type_of_cell(self.detector, leaf.text) == Some(&self.detector.builtin.person)
             && (is_among(&ALIASES, key) || !unlisted::is_about_thing(key))
     }

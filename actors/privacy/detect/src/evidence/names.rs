@@ -167,8 +167,13 @@ impl Owner {
 
 /// Returns whether a name is too plain to hold a built-in type.
 #[inline]
-pub(super) fn is_plain(text: &str) -> bool {
+pub(crate) fn is_plain(text: &str) -> bool {
     text.len() < PLAIN_NAME_BYTES && Classes::of(text.as_bytes()).is_plain_name()
+}
+
+/// Returns the meaning of a name.
+pub(crate) fn key_of<'d>(detector: &'d Detector, text: &str) -> Key<'d> {
+    Name::with(detector, text, |name| name.key)
 }
 
 /// Returns whether a name is like `content-type`, `line1`, `screen size` or `node.js`.

@@ -13,7 +13,7 @@ use aesp_decode::{
     json::{Member, Scalar, Shape, Step},
     prefilter::is_timestamp,
 };
-use aesp_values::{plausible, postal, things};
+use aesp_values::{postal, things};
 
 use super::{
     Evidence,
@@ -35,7 +35,7 @@ pub(super) struct Ordinary {
     shows: u32,
     /// Whether a rule asks for this very name. Most names need no comparison with those.
     has_own_rule: bool,
-    /// Whether it gives its value a type, so that only a null passes.
+    /// Whether it gives its value a type, so that little but a null passes.
     is_field: bool,
 }
 
@@ -63,6 +63,15 @@ fn is_padded_word(text: &[u8]) -> bool {
     word.is_some_and(|word| !Classes::of(word).may_have_records())
 }
 
+/// Returns whether a member is the `name` of a thing such as a repository, and one word.
+#[inline]
+fn is_name_of_thing(record: &Scope<'_>, name: &str, value: Scalar<'_>) -> bool {
+    record.key.role == Role::Thing
+        && !record.key.is_group
+        && name == "name"
+        && matches!(value, Scalar::String(text) if text.bytes().all(|byte| byte != b' '))
+}
+
 impl<'d> Evidence<'d> {
     /// Returns whether nothing but their own names gives keys or types to a record's members.
     #[inline]
@@ -84,7 +93,7 @@ impl<'d> Evidence<'d> {
         let is_boolean = matches!(value, Scalar::Boolean);
         if !is_boolean {
             let Some(ordinary) = Name::ordinary(name) else { return false };
-            if ordinary.is_field && !matches!(value, Scalar::Null) {
+            if ordinary.is_field && !matches!(value, Scalar::Null) && !is_name_of_thing(record, name, value) {
                 return false;
             }
             if let Scalar::String(text) = value {
@@ -94,7 +103,7 @@ impl<'d> Evidence<'d> {
                 if ordinary.has_own_rule {
                     self.accounts.note_login(name, text);
                 }
-                self.signs.note_value(&self.detector.keys, ordinary.uses, name, text);
+                self.signs.note_value(self.detector, ordinary.uses, name, text);
             }
             self.signs.note_member(ordinary.uses);
             record.shows |= ordinary.shows;
@@ -134,7 +143,8 @@ impl<'d> Evidence<'d> {
             || details::is_expiry(name, text)
             || (self.detector.remembered.is_some()
                 && (aesp_values::names::is_caseless(text) || postal::is_postcode(text)))
-            || (unlisted::may_be_name(text)
+            || (!ordinary.is_field
+                && unlisted::may_be_name(text)
                 && (self.detector.remembered.is_some() || unlisted::says_name(name)));
         if needs_judging {
             return false;
@@ -157,7 +167,7 @@ impl<'d> Evidence<'d> {
         };
         let may_be_personal = || {
             unlisted::may_be_name(text)
-                || plausible::has_joined_particle(text)
+                || aesp_values::names::has_joined_particle(text)
                 || details::is_home(key, name)
                 || postal::is_asked_for_by(name)
                 || (classes.has(Classes::DIGIT) && has_form())

@@ -132,7 +132,9 @@ fn phrase<'t>(rule: &Rule, text: &'t str) -> &'t str {
         value = value.rsplit_once(',').or(value.rsplit_once(' ')).map_or(value, |(value, _)| value);
     }
     value = if rule.row.name == "PERSON" { couples::leading(value) } else { first_sentence(value) };
-    value.trim_end_matches([' ', ',', '.', ')', '\''])
+    let value = value.trim_end_matches([' ', ',', '.', ')', '\'']);
+    let former = if rule.row.name == "PERSON" { names::former_name_length(&text[value.len()..]) } else { 0 };
+    &text[..value.len() + former]
 }
 
 /// A short word before a full stop may be an abbreviation, and so may one before a number: `St. John`, `Hauptstr. 9`.

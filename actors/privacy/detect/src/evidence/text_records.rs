@@ -226,7 +226,7 @@ impl<'d> Evidence<'d> {
         text: &Leaf<'_>,
     ) -> Result<(), Error> {
         let detector = self.detector;
-        let outer_labels = replace(&mut self.labels, Labels::of_text(&detector.keys, events, text)?);
+        let outer_labels = replace(&mut self.labels, Labels::of_text(detector, events, text)?);
         let outer_members = take(&mut self.members);
         let mut root = scope.text(text.in_input(0), self.doubts.waiting());
         replay(events, text, self, &mut root)?;
@@ -333,7 +333,7 @@ impl<'d> Evidence<'d> {
         let is_outermost = value.within.is_some_and(|within| within.written.is_none());
         let is_escaped = |written: Written| match written.escapes {
             Escapes::Backslash | Escapes::Doubled(_) | Escapes::References | Escapes::Shell => true,
-            Escapes::Percent => value.text.starts_with(['{', '[']),
+            Escapes::Percent => value.text.starts_with(['{', '[']) || value.text.contains('?'),
             _ => false,
         };
         if !is_outermost || value.form() != Form::Data || !value.written.is_some_and(is_escaped) {

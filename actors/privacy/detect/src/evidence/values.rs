@@ -78,7 +78,7 @@ impl<'d> Evidence<'d> {
             }
             self.json_remainder(scope, key, leaf);
             self.weigh(scope, key, leaf, false);
-            self.signs.note_value(&self.detector.keys, scope.uses, leaf.name(), text);
+            self.signs.note_value(self.detector, scope.uses, leaf.name(), text);
             if classes.may_have_records() {
                 self.read_records(scope, leaf)?;
             }

@@ -10,6 +10,7 @@ use aesp_data_types::{
 use super::{
     COOKIES, HTTP_ONLY, MAX_LABEL_BYTES, NAMING, SENSITIVE, codings, documents, questions, records, web_keys,
 };
+use crate::{Detector, evidence::names};
 
 /// Whether a document may have labels. Most have none, and need no pass for them.
 #[derive(Default)]
@@ -47,7 +48,7 @@ impl Signs {
 
     /// Notes the string of a member, or of an item if `name` is empty.
     #[inline]
-    pub(crate) fn note_value(&mut self, keys: &Keys, uses: Uses, name: &str, text: &str) {
+    pub(crate) fn note_value(&mut self, detector: &Detector, uses: Uses, name: &str, text: &str) {
         self.has_web_key |= name == web_keys::KEY_TYPE;
         let may_be_new = if name.is_empty() {
             !self.has_listed_key
@@ -63,7 +64,7 @@ impl Signs {
             return;
         }
         if name.is_empty() || documents::is_type(name) || self.has_kind_container {
-            self.note_key(keys, uses, name, text);
+            self.note_key(detector, uses, name, text);
         } else {
             self.named.push((self.names.len()..self.names.len() + text.len(), uses));
             self.names.push_str(text);
@@ -81,8 +82,10 @@ impl Signs {
         is_other
     }
 
-    fn note_key(&mut self, keys: &Keys, uses: Uses, name: &str, text: &str) {
-        let key = key_of(keys, text);
+    fn note_key(&mut self, detector: &Detector, uses: Uses, name: &str, text: &str) {
+        // Types recur as the names of members do, and are nobody's data.
+        let is_kept = name == "type" && names::is_plain(text);
+        let key = if is_kept { names::key_of(detector, text) } else { key_of(&detector.keys, text) };
         if name.is_empty() {
             self.has_listed_key =
                 records::may_label(uses, key) || aesp_records::password_option(text).is_some();

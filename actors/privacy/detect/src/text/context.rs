@@ -8,6 +8,8 @@ use crate::hit::Basis;
 
 /// How far after its context word a value begins at most.
 const CONTEXT_BYTES: usize = 40;
+/// What may emphasise that value.
+const INLINE_TAGS: [&str; 7] = ["<b>", "<strong>", "<i>", "<em>", "<u>", "<code>", "<span>"];
 
 impl<'d> Scan<'d, '_> {
     /// Looks for a rule's shape as the first number after a context word, or right before it: `555 0132 (mobile)`.
@@ -46,6 +48,7 @@ impl<'d> Scan<'d, '_> {
 
 /// Returns whether the text between a context word and a number ends the word's phrase: `'phone': None, 'order': `.
 fn leaves_phrase(gap: &[u8]) -> bool {
+    let gap = INLINE_TAGS.iter().find_map(|tag| gap.strip_suffix(tag.as_bytes())).unwrap_or(gap);
     let has = |bytes: &[u8], signs: &[u8]| bytes.iter().any(|byte| signs.contains(byte));
     let last_sign = gap.iter().rposition(|byte| b":=\n".contains(byte));
     let before_sign = gap[..last_sign.unwrap_or(0)].trim_ascii_end();

@@ -73,6 +73,7 @@ mod short_rows;
 mod spaced_rows;
 mod sparse_tables;
 mod split_keys;
+mod statement_logs;
 mod structures;
 mod tenants;
 mod typeset;

@@ -6,7 +6,7 @@ use aesp_detect::{Detector, Hints};
 
 const NAMES: &str = "id|url|name|type|data|blob|uri|code|login|author|email|city|value|key|label|text|price|salary|cpu|department|items|\
     version|order_id|witness_name|passwords|passwords__admin|jwt|offices|address|dob|year|number|columns|rows|kind|created_at|S|user|owner|customer|7|\
-    home|where do you live|account|reach";
+    repository|team|home|where do you live|account|reach";
 const VALUES: &str = r#"null|true|false|42|4111111111111111|"4111111111111111"|"4111111111111112"|"ada@example.org"|"Ada Quill"|"Quill"|"Emma"|"image"|"email"|"Secret"|"Toys"|"10.1.2.3"|"2025-03-03T10:00:00Z"|"1984-02-01"|"aGVsbG8gYWRhQGV4YW1wbGUub3Jn"|"aGk="|"password=hunter22"|"https://example.org/Quill/1"|"hunter22"|"Springfield"|"stainless steel"|"requirepass hunter22"|"run --password hunter22"|"12 Fore St"|"9 Mill Hill"|"TR1 2AB"|"by the mill"|"020 7946 0958"|"[1, 2]"|"git@example.org:a/b.git"|"16:00:00"|"dob:1984-02-01"|"Toys and games"|"""#;
 
 /// `@` stands before each name.

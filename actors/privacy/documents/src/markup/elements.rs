@@ -315,6 +315,13 @@ impl<'t> Elements<'_, 't, '_> {
             return Vec::new();
         }
         let has_value = member.wraps_value || !member.value.is_empty();
+        // XML may call a person `p` or `a`. No element of HTML has an attribute such as `email`.
+        let is_own_field = |name: &'t str| {
+            !name.contains('-') && self.html_attribute(name).is_some_and(|key| self.writer.is_field(key))
+        };
+        let is_data = node.kind == Kind::Data
+            || (matches!(node.kind, Kind::Item | Kind::Inline)
+                && tree.attributes(node).iter().any(|attribute| is_own_field(attribute.name)));
         let mut members = Vec::new();
         for attribute in tree.attributes(node).iter().filter(|attribute| !is_binding(attribute.name)) {
             let key = local_name(attribute.name);
@@ -323,7 +330,7 @@ impl<'t> Elements<'_, 't, '_> {
             let is_label = member.is_labelled
                 && is_among(&LABELS, key)
                 && (has_value || !tree.text[attribute.value.clone()].contains(' '));
-            let key = if node.kind == Kind::Data { Some(key) } else { self.html_attribute(key) };
+            let key = if is_data { Some(key) } else { self.html_attribute(key) };
             if let Some(key) = key
                 && !is_value
                 && !is_label

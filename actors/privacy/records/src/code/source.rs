@@ -371,8 +371,10 @@ impl<'t> Reader<'t, '_, '_> {
         let is_before_value =
             || !matches!(self.input.text.as_bytes()[self.tokens.at..].trim_ascii_start(), [_, b'-', ..]);
         let passes_secret = |key| calls::passes_secret(self.input, key, self.tokens.at);
+        let constant = frame.clause.name.and_then(calls::named_by_constant).filter(|key| passes_secret(key));
         frame.clause = match frame.items {
             _ if option.is_some_and(knows) && is_before_value() => Clause::of(option),
+            Items::Pair if frame.commas == 1 && constant.is_some() => Clause::of(constant),
             Items::Pair if frame.commas == 1 => {
                 Clause::of(key.filter(|key| knows(key)).or(frame.subject).or(key))
             }

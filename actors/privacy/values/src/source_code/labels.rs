@@ -9,12 +9,12 @@ use super::{
 
 /// Casts, validation rules, kinds of input, and the labels of translated forms.
 #[rustfmt::skip]
-const TERMS: [&str; 44] = [
+const TERMS: [&str; 49] = [
     "hashed", "encrypted", "hidden", "required", "nullable", "confirmed", "sometimes", "text", "function", "symbol", "tel", "email", "asc",
     "desc", "current-password", "new-password", "given-name", "family-name", "street-address", "password", "passwd", "pwd", "first name",
     "last name", "surname", "passwort", "kennwort", "mot de passe", "contraseña", "senha", "wachtwoord", "vorname", "nachname", "prénom",
     "nom", "nombre", "apellido", "apellidos", "cls", "lock",
-    "current_password", "users", "ascending", "descending",
+    "current_password", "users", "ascending", "descending", "exact", "iexact", "contains", "icontains", "istartswith",
 ];
 /// Validation rules that take an argument. Source: Laravel's "Available Validation Rules".
 #[rustfmt::skip]

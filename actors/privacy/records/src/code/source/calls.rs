@@ -150,3 +150,11 @@ pub(super) fn passes_secret(input: Input<'_, '_>, key: &str, after_comma: usize)
         && input.vocabulary.is_secret(key)
         && !input.vocabulary.knows(value)
 }
+
+/// Returns the key that a constant stands for: the `SSL_PASSWORD` of `SSL_PASSWORD_CONFIG`.
+pub(super) fn named_by_constant(name: &str) -> Option<&str> {
+    let bare = ["_CONFIG", "_PROPERTY", "_PROP", "_PARAM", "_HEADER"]
+        .iter()
+        .find_map(|ending| name.strip_suffix(ending));
+    (!name.contains(char::is_lowercase)).then_some(bare.unwrap_or(name))
+}

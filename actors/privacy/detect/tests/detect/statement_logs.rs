@@ -1,0 +1,60 @@
+//! Parameters in logs, and values in nested queries and amid tags.
+
+use crate::{details::after, marked::check_texts};
+
+#[test]
+fn parameters_have_the_keys_of_their_statement() {
+    check_texts(&[
+        "10:00:00 LOG:  execute <unnamed>: UPDATE users SET last_name = $1, plan = $2 WHERE dob = $3\n10:00:00 DETAIL:  parameters: $1 = '«PERSON O''Dwyer»', $2 = 'Gold', $3 = '«DATE_OF_BIRTH 1981-03-04»'",
+        "DEBUG ==>  Preparing: INSERT INTO users (last_name, note, address, password) VALUES (?, ?, ?, ?)\nDEBUG ==> Parameters: «PERSON Oldenkamp»(String), null, «LOCATION 9 Ash Road, Leeds»(String), «PASSWORD Kx81aab»(String)\nDEBUG <==    Updates: 1",
+        "Hibernate: insert into customer (plan,last_name) values (?,?)\nTRACE binding parameter [1] as [VARCHAR] - [Gold]\nTRACE binding parameter [2] as [VARCHAR] - [«PERSON Oldenkamp»]",
+        "Hibernate: select c1_0.id,c1_0.dob from customer c1_0 where c1_0.last_name=?\nTRACE binding parameter (1:VARCHAR) <- [«PERSON Oldenkamp»]",
+        "Update the last name?\nParameters: Surname(s)",
+    ]);
+}
+
+#[test]
+fn a_url_in_a_query_is_read_by_its_keys() {
+    check_texts(&[
+        "GET /login?next=%2Freset%3Ftoken%3D«SECRET a81Kx9aabZ77qq1Zk9aB7c1D2e3» HTTP/1.1",
+        "https://example.org/?url=https%3A%2F%2Fexample.org%2Fa%3Fid%3D7%26last_name%3D«PERSON Oldenkamp»&data=05",
+    ]);
+}
+
+#[test]
+fn a_value_may_stand_in_inline_tags() {
+    check_texts(&[
+        "<p>Your password is <strong>«PASSWORD Kx82aab!»</strong></p>",
+        "My SSN is <b>«US_SSN 536904399»</b>",
+        "<people><p name=\"«PERSON Marit Oldenkamp»\" email=\"«EMAIL_ADDRESS m7@example.org»\"/></people>",
+    ]);
+}
+
+#[test]
+fn a_labelled_name_has_its_abbreviations_and_its_former_name() {
+    check_texts(&[
+        "Full name: «PERSON Dr.-Ing. Marit Oldenkamp»",
+        "Full name: «PERSON J.R.R. Oldenkamp»",
+        "Full name: «PERSON Marit v. Oldenkamp»",
+        "Last name: «PERSON Oldenkamp (née Quiroga)»",
+        "Nachname: «PERSON Oldenkamp geb. Belmonte»",
+    ]);
+}
+
+#[test]
+fn a_constant_names_a_setting() {
+    check_texts(&[
+        "props.put(SslConfigs.SSL_KEYSTORE_PASSWORD_CONFIG, \"«PASSWORD Kx87aab!»\");",
+        "env.put(Context.SECURITY_CREDENTIALS, \"«PASSWORD Kx87aab!x»\");",
+        "labels.put(PASSWORD, \"Kennwort\");",
+    ]);
+}
+
+#[test]
+fn misread_names_and_dates_in_other_languages_stay_hidden() {
+    let later = after("first_name,last_name,dob\nJosé,Núñez,1981-03-04\n");
+    assert_eq!(later("by JosÃ© NÃºÃ±ez"), "by [PERSON] [PERSON]");
+    for date in ["4 mars 1981", "4 de marzo de 1981", "1981年3月4日"] {
+        assert_eq!(later(&format!("- {date} -")), "- [DATE_OF_BIRTH] -");
+    }
+}
