@@ -358,3 +358,17 @@ pub fn former_name_length(rest: &str) -> usize {
     let end = rest.len() - after.len() + name.len();
     end + usize::from(remark.starts_with(['(', '[']) && rest[end..].starts_with([')', ']']))
 }
+
+/// Returns whether all of a label's text is a name, although it has more dots and commas than usual, or no capitals: `Lieut. Col. Ann Trew`.
+pub fn fills_line(text: &str) -> bool {
+    if text.len() > 64 || !plausible::name(text) || text.contains("  ") {
+        return false;
+    }
+    let mut words = text.split(' ').map(|word| word.trim_end_matches([',', '.']));
+    let is_name = |word: &str| {
+        word.starts_with(char::is_uppercase) && (word.len() < 4 || everyday::is_distinctive(word))
+    };
+    let has_signs = text.contains(". ") || text.matches(',').count() > 1;
+    let ends_sentence = text.ends_with('.') && !text.rsplit(' ').next().is_some_and(is_abbreviation);
+    given_names::is_lower_case_name(text) || (has_signs && !ends_sentence && words.all(is_name))
+}

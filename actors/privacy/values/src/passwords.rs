@@ -130,3 +130,11 @@ pub fn are_recovery_codes(value: &str) -> bool {
     let joined = value.replace([' ', '\n'], "-");
     value.len() >= 8 && 2 * with_digits > value.split_ascii_whitespace().count() && plausible::secret(&joined)
 }
+
+/// The same for a word that merely follows the word `password`, as the name of an algorithm or a type may: `Base64Encoded`.
+pub fn is_mixed_and_no_name(word: &str) -> bool {
+    const NAMES: [&str; 10] =
+        ["base64", "sha", "md5", "aes", "pkcs", "utf", "x509", "pbkdf", "argon", "oauth"];
+    let lower = word.to_ascii_lowercase();
+    is_mixed(word) && plausible::has_digit(word) && !NAMES.iter().any(|name| lower.contains(name))
+}

@@ -2,7 +2,7 @@
 //! and digits, and `{B…}` for base32, so that this file has nothing for a secret scanner to find.
 //! Vendors' formats were checked against the rules of Gitleaks, TruffleHog and Kingfisher, and some against the vendor's documentation.
 
-use aesp_values::{headers, passphrases, passwords, plausible};
+use aesp_values::{headers, passphrases, passwords, plausible, validation};
 
 use super::{CERTAIN, SECRET};
 use crate::rule::{Row, row};
@@ -183,6 +183,13 @@ pub(super) static ROWS: &[Row] = &[
     PASSWORD.at("password |passwort ").check(plausible::password_not_count)
         .alone(0.7, r"(?i:passwor[dt] (?:is(?: now)?|ist|lautet|(?:was |has been )?(?:changed |reset |set )?to)):? ?(?:<[a-z][^<>]{0,160}>){1,2}(?<v>[^\s<]{6,128})(?<r></)")
         .examples(&["Your password is <strong>«Wint3rx!»</strong>", "Your password is <b>required</b>"]),
+    // Notes put all kinds of signs, or none, between the word and the password.
+    PASSWORD.at("password |password*|passwort |pw |pwd ").check(passwords::is_mixed_and_no_name)
+        .alone(0.7, r#"(?i:passwor[dt]|pwd?)\*{0,2} (?:(?:-|->|\xE2\x80[\x93\x94]|\xE2\x86\x92) )?(?<v>[^\s"'`]{7,63}[^\s"'`.,;)])(?<r>)"#)
+        .examples(&["Password - «Kx82aab!»", "**Password** «Kx82aabQ»", "pw «Wint3rgarten» user ann", "Password → «Winter2024»", "the password Base64Encoded", "password AES256"]),
+    PASSWORD.at("password is ").alone(0.7, r#"(?i:password is) "(?<v>[a-z]{3,12}(?: [a-z]{3,12}){2,7})(?<r>")"#).check(|words| !validation::is_message("password", words))
+        .examples(&["The password is \"«correct horse battery»\".", "The password is \"not valid for this\"."]),
+    PASSWORD.at("pin ").alone(0.7, r"PIN (?:is )?(?<v>\d{4,6})(?<r>[^\d]|$)").examples(&["door code and PIN «4821».", "pin 1024", "PIN 13"]),
     PASSWORD.at("password is: ").alone(0.7, r"(?i:password is): +(?<v>[A-Za-z]{4,64})(?<r>\.?\r?(?:\n|$))").check(passwords::is_no_verdict)
         .examples(&["Your password is: «tiger»\nThanks", "The password is: invalid", "Your password is: too short"]),
     PASSWORD.at("passwort ist|passwort lautet|kennwort ist|kennwort lautet|de passe est|contraseña es|senha é|password è|wachtwoord is").check(plausible::password_not_word)

@@ -56,6 +56,7 @@ pub(super) static ROWS: &[Row] = &[
     PHONE.shape(r"^[+(]*\d[\d ()./-]{2,24}\d(?: ?(?:x|ext\.? ?)\d{1,6})?").fields("phone|telephone|cellphone|mobilephone|phoneno|hphone|wphone|cphone|mphone|bphone|mobno|mobileno|telno|cellno")
         .examples(&["home_phone: «62889»", "phone: 12"]),
     // WhatsApp repeats a card's number in a parameter.
+    PHONE.at("wa.me/").alone(0.8, r"wa\.me/(?<v>\d{8,15})(?<r>)").examples(&["https://wa.me/«447700900123»"]),
     PHONE.at("waid=").alone(0.8, r"waid=(?<v>\d{8,15})(?<r>)").examples(&["TEL;waid=«491715559876»"]),
     // These also have names, of people and of functions.
     PHONE.check(|value| plausible::is_digits(value) && value.len() >= 10 && plausible::phone(value)).fields("caller|callee")

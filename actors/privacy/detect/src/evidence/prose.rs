@@ -41,6 +41,9 @@ fn plain_value<'t>(key: Key<'_>, text: &'t str) -> &'t str {
     if expects_name && let Some(name) = inverted_name(text) {
         return name;
     }
+    if expects_name && key.is_certain && names::fills_line(text) {
+        return text;
+    }
     match rule {
         // A form's line to write on.
         Some(_) if expects_name && text.starts_with("__") => text.split("  ").next().unwrap_or(text),

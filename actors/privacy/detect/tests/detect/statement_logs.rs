@@ -58,3 +58,22 @@ fn misread_names_and_dates_in_other_languages_stay_hidden() {
         assert_eq!(later(&format!("- {date} -")), "- [DATE_OF_BIRTH] -");
     }
 }
+
+#[test]
+fn a_name_may_fill_its_line() {
+    check_texts(&[
+        "Full name: «PERSON Lieut. Col. Marit Oldenkamp»",
+        "Full name: «PERSON Oldenkamp, Marit J., Dr.»",
+        "Patient name: «PERSON john oldenkamp»",
+        "Last name: «PERSON Trewin». Please call",
+        "Last name: «PERSON Trewin». Thanks.",
+    ]);
+}
+
+#[test]
+fn a_filter_compares_a_key() {
+    check_texts(&[
+        "GET /users?$filter=surname eq '«PERSON Oldenkamp»' and department eq 'Sales'",
+        "filter=name.familyName eq \"«PERSON Oldenkamp»\"",
+    ]);
+}

@@ -155,9 +155,13 @@ fn is_argument(rest: &str) -> bool {
     !is_prose && !is_placeholder && !word.starts_with(['-', '<', '[', '\\', '|', '>', '&', '='])
 }
 
-/// Reads `git config user.name "x"` at the quote.
+/// Reads `git config user.name "x"`, or the `surname eq 'x'` of OData and SCIM, at the quote.
 pub(super) fn quoted_setting<'t>(input: Input<'t, '_>, quote: usize) -> Option<Head<'t>> {
     let before = markup::before(input.text, input.start, quote, NAME_BYTES).strip_suffix(' ')?;
+    if let Some(filter) = before.strip_suffix(" eq") {
+        let key = filter.rsplit([' ', '=', '(', '"', '\n']).next()?;
+        return Some(Head { key, start: quote - " eq ".len() - key.len(), sign: Sign::Space, value: quote });
+    }
     let (command, key) = before.rsplit_once(' ')?;
     let is_setting = ["config", "--global", "--local", "config set", "configure set", "user-secrets set"]
         .iter()
