@@ -180,6 +180,16 @@ pub async fn unlinked_values(
     Ok(survey.finish())
 }
 
+/// Returns the pseudonyms of the subject's phone numbers in the forms that her records don't have.
+pub(crate) async fn other_forms_of(
+    store: &Store,
+    tenant: TenantId,
+    keys: &TenantKeys,
+    subject: PrincipalId,
+) -> Result<Vec<PrincipalId>, Error> {
+    Ok(values_of(store, tenant, keys, subject).await?.other_forms.into_iter().collect())
+}
+
 async fn values_of(
     store: &Store,
     tenant: TenantId,

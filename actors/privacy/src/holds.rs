@@ -11,7 +11,10 @@ use aesp_retention::{Hold, hold_on_subject, holds};
 use aesp_storage::{Kind, Store, Transaction};
 
 pub use self::shared::KeptForHolds;
-use crate::subject::{SessionSubject, sessions_of};
+use crate::{
+    erasure::other_forms_of,
+    subject::{SessionSubject, sessions_of},
+};
 
 /// A session that has ended.
 #[derive(Clone, Copy, Debug)]
@@ -99,6 +102,9 @@ impl Holds {
             return Ok(holds);
         }
         holds.check_received_nothing(store).await?;
+        if let Some(hold) = holds.hold_on(&other_forms_of(store, tenant, &keys, subject).await?) {
+            return Err(shared::forbidden(hold, "another form of the subject's phone number"));
+        }
         // An account has no index of its sessions, so both sides are asked.
         let mut sessions = sessions_of(store, tenant, subject).await?;
         for (_, person) in &holds.held {

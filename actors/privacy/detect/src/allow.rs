@@ -69,6 +69,11 @@ impl Allowance {
         let is_allowed = |pointer: &str| self.pointers.iter().any(|allowed| is_within(pointer, allowed));
         is_allowed(pointer) || inner.is_some_and(is_allowed)
     }
+
+    /// Does the same for a text's records, in which a dot divides a key too.
+    fn has_nested_place(&self, pointer: &str) -> bool {
+        self.pointers.iter().any(|allowed| is_within(pointer, &allowed.replace('.', "/")))
+    }
 }
 
 fn whole_match(pattern: &str) -> Result<Regex, String> {

@@ -68,7 +68,8 @@ impl Scan<'_, '_> {
         let has_groups = value.iter().filter(|byte| !byte.is_ascii_alphanumeric()).count() >= 2;
         let is_distinct = has_groups || (rule.row.confidence > DISTINCT && !number.is_digits());
         let is_serial = follows_word && self.detector.keys.read(&before[..word_end]).role == Role::Serial;
-        follows_hyphen || !is_distinct || is_serial
+        let is_constant = follows_word && number.before.windows(8).any(|word| word == b"#define ");
+        follows_hyphen || !is_distinct || is_serial || is_constant
     }
 
     /// Returns whether a context word is a name in source code: `row.cell`, `Cell::new`, `call(…)`.

@@ -21,7 +21,7 @@ use aesp_decode::{
 };
 use aesp_records::in_angle_brackets;
 use aesp_values::{
-    defaults,
+    defaults, headers,
     masks::{hashed_length, is_masked},
 };
 
@@ -264,6 +264,9 @@ impl<'d, 't> Scan<'d, 't> {
         if self.hits.len() > found || !rule.row.shape.is_empty() {
             return;
         }
+        if rule.data_type.is_secret() && self.lines_of_secret(rule, start..end, basis) {
+            return;
+        }
         let folds = indented_breaks(self.text, start..end);
         let Some(first) = folds.first() else { return };
         let joined = Folded::joined(self.text, start..end, &folds);
@@ -272,6 +275,20 @@ impl<'d, 't> Scan<'d, 't> {
         if self.hits.len() == found {
             self.plain_value(rule, start, first.span.start, basis);
         }
+    }
+
+    /// Adds a secret that is wrapped, or a list with one in each line. Returns whether the value is either.
+    fn lines_of_secret(&mut self, rule: &'d Rule, field: Range<usize>, basis: Basis) -> bool {
+        let value = self.text[field.clone()].trim_ascii();
+        let Some((first, _)) = value.split_once('\n') else { return false };
+        let is_secret = rule.row.parts.is_none()
+            && value.lines().all(|line| !line.trim_ascii().contains(' ') && !is_masked(line.trim_ascii()))
+            && (rule.row.check)(first.trim_ascii());
+        if is_secret {
+            let start = field.end - self.text[field].trim_ascii_start().len();
+            self.push(start, start + value.len(), rule, BY_KEY - 0.05, basis);
+        }
+        is_secret
     }
 
     /// Looks at a value in its plain spelling.
@@ -316,7 +333,8 @@ impl<'d, 't> Scan<'d, 't> {
         {
             return self.value_as_written(rule, start + default.start, start + default.end, basis);
         }
-        if let Some(parts) = rule.row.parts {
+        let has_scheme = rule.row.name == "SECRET" && !headers::authorization(value).is_empty();
+        if let Some(parts) = rule.row.parts.or(has_scheme.then_some(headers::authorization)) {
             return parts(value)
                 .into_iter()
                 .for_each(|part| self.push(start + part.start, start + part.end, rule, BY_KEY, basis));

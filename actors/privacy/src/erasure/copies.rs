@@ -53,6 +53,8 @@ pub struct Reversible {
 pub(super) struct Values {
     /// The subject's values that identify.
     identifying: BTreeSet<PrincipalId>,
+    /// The national and other forms of the phone numbers that are certainly the subject's.
+    pub(super) other_forms: BTreeSet<PrincipalId>,
     /// All of them, without their differences of spelling.
     plain: BTreeSet<String>,
     /// What shows them in a joined value, spelled likewise.
@@ -88,7 +90,11 @@ impl Values {
             }
             self.identifying.insert(identifier);
             let spellings = other_spelling(&token.value).into_iter().chain(phones::national(&token.value));
-            self.identifying.extend(spellings.filter_map(|spelling| pseudonym(keys, &spelling).ok()));
+            let others = Vec::from_iter(spellings.filter_map(|spelling| pseudonym(keys, &spelling).ok()));
+            self.identifying.extend(&others);
+            if token.ownership.link_to(subject) == Link::Certain {
+                self.other_forms.extend(others);
+            }
         }
     }
 

@@ -257,7 +257,7 @@ impl Holds {
     }
 }
 
-fn forbidden(hold: HoldId, what: &str) -> Error {
+pub(super) fn forbidden(hold: HoldId, what: &str) -> Error {
     Error::new(ErrorCode::RetentionPolicyViolation, format!("legal hold {hold} keeps {what}"))
         .remedy("aesp audit hold list shows it; erase the subject once it is released")
 }

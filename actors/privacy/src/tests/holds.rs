@@ -98,3 +98,16 @@ async fn a_hold_blocks_an_erasure_by_another_identifier_of_a_row_that_mentions_s
     assert_eq!(refusal.code(), ErrorCode::RetentionPolicyViolation);
     assert!(Holds::check(&fixture.store, TENANT, fixture.subject(ADA).await).await.is_ok());
 }
+
+#[tokio::test]
+async fn a_hold_on_the_national_form_of_her_number_blocks_her_erasure() {
+    let fixture = Fixture::new().await;
+    let rows =
+        json!([{ "email": ADA, "phone": "+49 171 5553001" }, { "email": BOB, "phone": "+49 171 5553002" }]);
+    fixture.tokenized(SESSION, &rows).await;
+    fixture.tokenized(SESSION, &json!({ "text": "missed call from 0171 5553001" })).await;
+    fixture.hold("0171 5553001").await;
+    let refusal = Holds::check(&fixture.store, TENANT, fixture.subject(ADA).await).await.err().unwrap();
+    assert_eq!(refusal.code(), ErrorCode::RetentionPolicyViolation);
+    assert!(Holds::check(&fixture.store, TENANT, fixture.subject(BOB).await).await.is_ok());
+}

@@ -106,6 +106,11 @@ pub fn is_group(value: &str) -> bool {
     (is_among(&GROUPS, last) || matches!(last, "branch" | "staff")) && !first.ends_with(',')
 }
 
+/// Returns whether all of a key is a role that programs have as well as people.
+pub fn is_program_role(key: &str) -> bool {
+    is_among(&PROGRAM_ROLES, key)
+}
+
 /// Returns whether a key such as OAuth's `client_name` has a program's name. In source code, one word is.
 pub fn is_program(name: &str, value: &str, form: Form) -> bool {
     let has_word = |text: &str, list: &[&str]| {

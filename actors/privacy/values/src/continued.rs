@@ -2,6 +2,10 @@
 
 use std::ops::Range;
 
+use aesp_decode::words::is_base64;
+
+use crate::plausible::has_digit;
+
 /// Nobody splits a shorter secret, so what follows it is the next argument.
 const MIN_FIRST_BYTES: usize = 16;
 const MAX_GAP_BYTES: usize = 160;
@@ -38,25 +42,37 @@ fn next_string(text: &str, end: usize, quote: char) -> Option<Range<usize>> {
         .then(|| start..start + piece.len())
 }
 
-/// Returns the line that a backslash joins to a value without quotes.
+/// Returns the line that a backslash joins to a value, or the next one of base64. With its `=`, the last reads as a key.
 fn next_line(text: &str, last: &Range<usize>) -> Option<Range<usize>> {
     let end = last.end + usize::from(text[last.end..].starts_with('\\'));
     let rest = text[end..].strip_prefix("\r\n").or(text[end..].strip_prefix('\n'))?;
-    if !text[..end].ends_with('\\') {
-        return None;
-    }
     let line = rest[..rest.floor_char_boundary(MAX_PIECE_BYTES)].lines().next()?;
     let piece = line.trim_ascii_start();
     let start = text.len() - rest.len() + line.len() - piece.len();
-    let piece = piece.trim_ascii_end().trim_end_matches('\\');
-    is_piece(piece).then(|| start..start + piece.len())
+    let piece = piece.trim_ascii_end().trim_end_matches(['\\', '"', '\'']);
+    let is_joined = text[..end].ends_with('\\') || (is_open(&text[..last.start]) && is_line_of_base64(piece));
+    (is_joined && is_piece(piece)).then(|| start..start + piece.len())
+}
+
+/// Returns whether a value begins its line or a string, so that the next line may belong to it.
+fn is_open(before: &str) -> bool {
+    before.ends_with(['"', '\'']) || before.trim_end_matches([' ', '\t']).ends_with('\n')
+}
+
+fn is_line_of_base64(text: &str) -> bool {
+    let content = text.trim_end_matches('=');
+    let is_random =
+        content.len() >= MIN_FIRST_BYTES && content.contains(char::is_uppercase) && has_digit(content);
+    (is_random || content.len() < text.len())
+        && content.contains(char::is_lowercase)
+        && content.bytes().all(is_base64)
 }
 
 /// Refuses a word, a path and an option.
 fn is_piece(text: &str) -> bool {
     let has_cases = text.bytes().skip(1).any(|byte| byte.is_ascii_uppercase());
     text.bytes().all(|byte| byte.is_ascii_graphic())
-        && (has_cases || text.contains(|sign: char| sign.is_ascii_digit()) || text.ends_with('='))
+        && (has_cases || has_digit(text) || text.ends_with('='))
         && !text.contains("://")
         && !text.starts_with(['$', '{'])
         && !text.starts_with("--")

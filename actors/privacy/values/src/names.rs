@@ -310,7 +310,8 @@ pub fn is_inverted_without_space(value: &str) -> bool {
     let Some((surname, given)) = value.split_once([',', '^']) else { return false };
     let spaced = format!("{surname} {}", given.trim_end_matches('^').replace('^', " "));
     // Capitalised words may as well be a list of logins or teams.
-    let is_sure = || !value.contains(char::is_lowercase) || given_names::has_given_name(given);
+    let is_sure =
+        || !value.contains(char::is_lowercase) || value.contains('^') || given_names::has_given_name(given);
     given.starts_with(char::is_uppercase)
         && !given.contains(',')
         && plausible::full_name(&spaced)

@@ -207,7 +207,7 @@ pub(super) static ROWS: &[Row] = &[
         .examples(&["Login: admin / «Stag1ng!2026»", "login: accounts/sign-in"]),
     // It also means any key or code.
     PASSWORD.check(passwords::is_mixed).fields("clave").examples(&["clave: «Kx9trew22»", "clave: A1234-MX"]),
-    GENERIC.check(plausible::secret).fields("secret|secret key|api key|access key|private key|signing key|encryption key|master key|account key|license key|\
+    GENERIC.check(plausible::secret).fields("secret|secret key|api key|access key|private key|signing key|encryption key|master key|account key|license key|functions key|\
             access token|refresh token|auth token|api token|session token|id token|bearer token|bot token|client key data|session cookie|erlang cookie|release cookie|\
             secret string|secure string|secret text|secret key base|preshared key|key material|identity token|registry token|jsessionid|phpsessid|asp.net sessionid|connect.sid")
         .examples(&["client_secret: «{a20}»", "?api_key=«{h32}»&page=2", "RABBITMQ_ERLANG_COOKIE=«SWQOKODSQALRPCLNMEQG»", "api_key: YOUR_API_KEY"]),

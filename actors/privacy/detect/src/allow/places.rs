@@ -154,7 +154,7 @@ impl Path {
         [0].into_iter().chain(later).any(|start| {
             let pointer = &self.pointer[start..];
             // `[db.primary]` and `db.primary.user` are nested names.
-            entry.has_place(pointer) || (pointer.contains('.') && entry.has_place(&pointer.replace('.', "/")))
+            entry.has_place(pointer) || entry.has_nested_place(&pointer.replace('.', "/"))
         })
     }
 }

@@ -9,6 +9,7 @@ use aesp_data_types::{
     rule::{Rule, is_among},
 };
 use aesp_decode::json::{Member, Shape, Step};
+use aesp_values::captions;
 use serde_json::Value;
 
 use self::siblings::{Outline, Siblings};
@@ -115,6 +116,10 @@ pub(crate) struct Scope<'d> {
     pub(super) attribute: u32,
     /// Whether it is, or is an entry of, a member such as `offices`.
     pub(super) is_place: bool,
+    /// Whether its key is a role that programs have too, such as `driver`.
+    is_program_role: bool,
+    /// Whether that of the enclosing record is.
+    pub(super) may_be_of_program: bool,
     /// Whether it is, or is an entry of, a member such as `children`.
     pub(super) holds_names: bool,
     /// Whether its name is known to hold no built-in type.
@@ -355,6 +360,8 @@ impl<'d> Evidence<'d> {
             scope.attribute & HOLDS_PLACES != 0 || (outer.is_place && scope.source == Source::Container);
         scope.holds_names =
             scope.attribute & HOLDS_NAMES != 0 || (outer.holds_names && scope.source == Source::Container);
+        scope.is_program_role = scope.key.role == Role::Person && captions::is_program_role(member.name());
+        scope.may_be_of_program = outer.is_program_role;
         self.signs.note_member(scope.uses);
         if member.shape != Shape::Scalar {
             self.signs.note_container(scope.uses, member.name());

@@ -51,7 +51,8 @@ fn is_about_number(rule: &Rule, value: &str, form: Form) -> bool {
     if rule.row.name == "PHONE_NUMBER" && phones::is_about_device(value) {
         return true;
     }
-    (is_size && digits <= MAX_SIZE_DIGITS) || (is_sentence && digits < MAX_SIZE_DIGITS)
+    let is_column = form == Form::Literal && digits < MAX_SIZE_DIGITS && source_code::is_identifier(value);
+    is_column || (is_size && digits <= MAX_SIZE_DIGITS) || (is_sentence && digits < MAX_SIZE_DIGITS)
 }
 
 /// Returns whether a value is a date without a year, which else reads as a version: `12.5.`, `3. 7.`, `5.12`.

@@ -9,7 +9,7 @@ use aesp_data_types::{
 use aesp_decode::{classes::Classes, decorations, json::Leaf, words::without_zero_fraction};
 use aesp_records::Form;
 use aesp_values::{
-    captions, everyday, mailbox,
+    captions, everyday, given_names, mailbox,
     masks::is_masked,
     names::{self, is_keyword_name, is_written_as_login},
     passwords, phones, places, plausible, postal, source_code, things,
@@ -247,7 +247,11 @@ impl<'d> Evidence<'d> {
             _ => rule,
         };
         let has_street = || (rule.row.name == "LOCATION" && postal::is_address(leaf.text)).then_some(true);
-        let settled = scope.parent.settles(&rule.data_type).or_else(has_street);
+        // One word below `driver` or `client` needs more to be a person's name.
+        let may_be_program =
+            scope.may_be_of_program && !leaf.text.contains(' ') && !given_names::has_given_name(leaf.text);
+        let settled =
+            if may_be_program { None } else { scope.parent.settles(&rule.data_type) }.or_else(has_street);
         if settled == Some(false) {
             return self.below_thing(scope, rule, leaf);
         }

@@ -53,6 +53,7 @@ fn a_pointer_reaches_the_records_of_a_text() {
         ("/books/*/author", "books:\n  - author: Ada Quillon\nlast_name: Renner\n"),
         ("/books", "books:\n  - author: Ada Quillon\n    note: ask help@example.org\nlast_name: Renner\n"),
         ("/site/help/email", "last_name = \"Renner\"\n[site.help]\nemail = \"help@example.org\"\n"),
+        ("/*/app.help/email", "- app.help:\n    email: help@example.org\n  last_name: Renner\n"),
         ("/help/email", "help.email=help@example.org\nlast_name=Renner\n"),
         ("/book/author", "<book><author>Ada Quillon</author><last_name>Renner</last_name></book>"),
     ] {

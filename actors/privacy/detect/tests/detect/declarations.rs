@@ -12,7 +12,7 @@ fn each_piece_of_a_split_secret_is_masked() {
         "<?php\n$api_key = '«SECRET kQ8vN2xLp7RtY4mZc9»'\n    . '«SECRET zP5oI8uY2tR7eW1qM4»';",
         "<?php\n$api_key = '«SECRET kQ8vN2xLp7RtY4mZc9»' .\n    '«SECRET zP5oI8uY2tR7eW1qM4»';",
         "Dim apiKey As String = \"«SECRET kQ8vN2xLp7RtY4mZc9»\" & _\n    \"«SECRET zP5oI8uY2tR7eW1qM4»\"",
-        "api.secret=«SECRET kQ8vN2xLp7RtY4mZc9\\»\n  «SECRET zP5oI8uY2tR7eW1qM4»\nother=1",
+        "api.secret=«SECRET kQ8vN2xLp7RtY4mZc9\\\n  zP5oI8uY2tR7eW1qM4»\nother=1",
     ]);
 }
 
@@ -99,5 +99,38 @@ fn placeholders_and_remarks_are_no_values() {
         "Address: same as above",
         "INFO  first name: missing",
         "def order():\n    return {\"last_name\": \"ascending\"}\n",
+    ]);
+}
+
+#[test]
+fn a_secret_has_all_its_lines_and_may_follow_a_scheme() {
+    check_texts(&[
+        "client_secret: |\n  «SECRET Zk2x9aQvT7pL0mR3wE8uYnB5cQq1\n  aB3dE5gH7jK9mN1pQ3sT==»\nport: 1",
+        "api_key: >-\n  «SECRET Zk2x9aQvT7pL0mR3wE8uYnB5cQq1\n  aB3dE5gH7jK9mN1pQ3sT==»",
+        "API_KEY=\"«SECRET Zk2x9aQvT7pL0mR3wE8uYnB5cQq1»\n«SECRET bB3dE5gH7jK9mN1pQ3sTaaaa»\n«SECRET aB3dE5gH7jK9mN1pQ3sT==»\"",
+        "[a]\napi_keys =\n    «SECRET Zk2x9aQvT7pL0mR3wE8uYnB5cQq1»\n    «SECRET aB3dE5gH7jK9mN1pQ3sT==»",
+        "{\"token\": \"Token «SECRET Zk2x9aQvT7pL0mR3wE8uYnB5cQq1»\"}",
+        "x-functions-key: «SECRET Zk2x9aQvT7pL0mR3wE8uYnB5cQq1»",
+        "token: Token expired",
+    ]);
+}
+
+#[test]
+fn a_program_or_an_account_is_no_person() {
+    check_texts(&[
+        "driver:\n  name: docker",
+        "{\"driver\": {\"name\": \"Chrome\"}, \"client\": {\"name\": \"Postman\"}}",
+        "- user:\n    name: hubot\n    groups: wheel",
+        "{\"driver\": {\"name\": \"«PERSON Trewin»\", \"phone\": \"«PHONE_NUMBER +44 1872 555013»\"}}",
+        "{\"client\": {\"name\": \"«PERSON Marit Oldenkamp»\"}}",
+        "#define TV_YPBPR1080I 0x800",
+        "df = df.rename(columns={\"ssn\": \"social1\"})",
+    ]);
+}
+
+#[test]
+fn a_portrait_repeats_a_name_of_two_lines() {
+    check_texts(&[
+        "<table><tr><th>Name</th><th>Email</th></tr><tr><td><img alt=\"«PERSON Rudo Chikore»\" src=\"a.jpg\">«PERSON Rudo»<br>«PERSON Chikore»</td><td>«EMAIL_ADDRESS r7@example.org»</td></tr></table>",
     ]);
 }

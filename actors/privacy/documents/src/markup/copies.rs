@@ -56,6 +56,11 @@ fn is_copy(text: &str, name: &str, value: &str, shown: &[Piece]) -> bool {
     if is_among(&VALUES, name) {
         return has_number || has_letters;
     }
+    // A portrait's `alt` may join the lines of a name.
+    if name == "alt" {
+        return shown.len() > 1
+            && shown.iter().map(|piece| text[piece.span.clone()].trim()).eq(value.split(' '));
+    }
     let shares_number = |piece: &Piece| {
         let words = &text[piece.span.clone()];
         words.len() <= MAX_KEY_BYTES
