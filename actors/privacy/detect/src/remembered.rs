@@ -228,6 +228,10 @@ impl Remembered {
         let number = fingerprint.digits.and_then(|digits| index.numbers.get(&digits.hash).copied());
         number
             .or_else(|| self.birth_date(&index, &Date::of(text)?))
+            .or_else(|| {
+                let year = text.len().checked_sub("81".len()).filter(|at| text.is_char_boundary(*at))?;
+                Date::with_short_year(text, year..text.len()).find_map(|date| self.birth_date(&index, &date))
+            })
             .or_else(|| People { key: self.key, index: &index }.original(text).and_then(original))
             .or(Some(own))
     }

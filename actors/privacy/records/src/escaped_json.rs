@@ -73,14 +73,17 @@ fn in_single_quotes(text: &[u8]) -> (usize, Escapes) {
 
 /// Returns the length up to the closing quote. Only with a backslash are there two levels of escapes.
 fn in_cell(text: &str) -> (usize, Escapes) {
+    let length = cell_length(text);
+    (length, if text[..length].contains('\\') { Escapes::Doubled(b'"') } else { Escapes::None })
+}
+
+/// Returns the length up to the first quote that isn't doubled.
+pub(crate) fn cell_length(text: &str) -> usize {
     let mut length = 0;
     loop {
         length = text[length..].find('"').map_or(text.len(), |skipped| length + skipped);
         if !text[length..].starts_with("\"\"") {
-            return (
-                length,
-                if text[..length].contains('\\') { Escapes::Doubled(b'"') } else { Escapes::None },
-            );
+            return length;
         }
         length += 2;
     }

@@ -332,7 +332,7 @@ fn structured_values(text: &str, events: &[Event<'_>]) -> Vec<Range<usize>> {
             && value.form != Form::Prose
             && !matches!(value.escapes, Escapes::Encoded(_))
             && value.span.len() >= "dob=1984".len()
-            && shape(text[value.span.clone()].as_bytes()) == Shape::Structured
+            && shape(text[value.span.clone()].as_bytes()) != Shape::Word
         {
             spans.push(value.span.clone());
         }

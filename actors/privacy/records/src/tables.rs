@@ -14,6 +14,7 @@ mod keyed_row;
 mod latex;
 mod lines;
 mod paired;
+mod quoted_cells;
 mod realign;
 mod row_shape;
 mod series;
@@ -101,6 +102,9 @@ impl<'t> Candidate<'t, '_> {
 pub(crate) fn read<'t>(input: Input<'t, '_>, records: &mut Records<'t>) -> Vec<Range<usize>> {
     let mut ranges = sql::read(input, records);
     let tables = read_lines(input, &ranges, records);
+    if tables.is_empty() {
+        quoted_cells::read(input, records);
+    }
     ranges.extend(series::read(input, &tables, records));
     ranges.extend(tables);
     ranges.sort_by_key(|range| range.start);

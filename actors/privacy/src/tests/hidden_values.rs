@@ -379,3 +379,16 @@ async fn an_erasure_reaches_her_other_spellings_beside_her_own_account() {
         }
     }
 }
+
+#[tokio::test]
+async fn an_erasure_reaches_her_date_of_birth_with_a_short_year() {
+    let fixture = Fixture::new().await;
+    let values = HiddenValues::default();
+    let email = "u7@example.org";
+    answer(&fixture, &values, &json!({ "email": email, "dob": "1971-08-19" }), Action::Tokenize).await;
+    let tokens = answer(&fixture, &values, &json!({ "note": "19/08/71" }), Action::Tokenize).await;
+    assert!(fixture.reverses(SESSION, &tokens["note"]).await);
+
+    fixture.erase(email).await.unwrap();
+    assert!(!fixture.reverses(SESSION, &tokens["note"]).await);
+}

@@ -52,7 +52,8 @@ pub fn names(text: &str) -> Vec<Range<usize>> {
         let line = margins::content(&whole[..whole.floor_char_boundary(MAX_LINE_BYTES)], true).trim_ascii();
         let item = without_bullet(line);
         let name = leading_person(item.trim_start_matches('*')).filter(|name| !has_stand_in(name));
-        found.extend(greeted(line).map(span_of));
+        // A letter may begin after a tag, or after the quote of its cell.
+        found.extend(greeted(line).or_else(|| greeted(line.rsplit_once(['>', '"'])?.1)).map(span_of));
         found.extend(listed_after_heading(whole).map(span_of));
         if name.is_some() && is_among(&CLOSINGS, above.trim_end_matches([',', '.'])) {
             found.extend(name.map(span_of));

@@ -387,7 +387,7 @@ pub fn password_not_count(value: &str) -> bool {
 }
 
 /// Mail providers give programs 16 letters, and show them in groups of four.
-fn is_app_password(value: &str) -> bool {
+pub fn is_app_password(value: &str) -> bool {
     let is_group =
         |group: &str, length| group.len() == length && group.bytes().all(|byte| byte.is_ascii_lowercase());
     is_group(value, 16) || (value.len() == 19 && value.split([' ', '-']).all(|group| is_group(group, 4)))

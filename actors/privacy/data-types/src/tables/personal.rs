@@ -128,8 +128,9 @@ pub(super) static ROWS: &[Row] = &[
     row("CARD_EXPIRY", "a card's expiry date", CARD_DETAIL).shape(r"\b[01]\d ?[/-] ?(?:20)?\d\d")
         .fields("card expiry|card expiration|card exp|cc exp|card expiry date|card expiration date").examples(&["card_expiry: «12/28»", "expiry: 12/28"]),
     row("IBAN_CODE", "an IBAN", IDENTIFIER).check(checksums::iban).fields("iban")
-        .alone(0.95, r"[A-Za-z]{2}\d\d(?:[A-Za-z0-9]{11,29}|(?:[ -][A-Za-z0-9]{4}){2,7}(?:[ -][A-Za-z0-9]{1,4})?)").shape(r"[A-Za-z]{2}\d\d(?: ?[A-Za-z0-9]){11,29}")
-        .examples(&["«DE89370400440532013000»", "«BE68 5390 0754 7034» from May", "DE89370400440532013001"]),
+        .alone(0.95, r"[A-Za-z]{2}\d\d(?:[A-Za-z0-9]{11,29}|(?:[ -][A-Za-z0-9]{1,23}){2,8})").shape(r"[A-Za-z]{2}\d\d(?: ?[A-Za-z0-9]){11,29}")
+        .examples(&["«DE89370400440532013000»", "«BE68 5390 0754 7034» from May", "DE89370400440532013001", "to «DE89 37040044 0532013000» today",
+            "«ES91 2100 0418 45 0200051332»", "«FR76 30006 00001 12345678901 89»", "«gb29 nwbk 6016 1331 9268 19»"]),
     // An account in a statement of SWIFT's MT940, with its currency.
     row("IBAN_CODE", "", IDENTIFIER).at(":25:").alone(0.9, r":25:(?<v>[A-Z]{2}\d\d[A-Z0-9]{11,29})[A-Z]{3}\b(?<r>)").check(checksums::iban)
         .examples(&[":25:«NL91ABNA0417164300»EUR"]),

@@ -39,6 +39,26 @@ impl<'d> Evidence<'d> {
         let is_foreign = |hit: &Hit<'_>| is_by_context(hit) && !types.contains(&hit.data_type.name.as_str());
         Ok(self.patterns.disprove(span, is_foreign))
     }
+
+    /// Disproves the secrets that run past a value's end or an escaped line break, if the value alone gives one. Returns whether there were any.
+    pub(super) fn drop_overruns(&mut self, value: &Leaf<'_>, span: &Range<usize>) -> Result<bool, Error> {
+        let string = value.string().text;
+        let has_break = |hit: &Hit<'_>| {
+            value.text.contains('\n')
+                && ["\\n", "\\r"].iter().any(|escape| string[hit.start..hit.end].contains(escape))
+        };
+        let overruns = |hit: &Hit<'_>| {
+            hit.rule == rule_names::CONTEXT
+                && hit.data_type.is_secret()
+                && hit.start > span.start
+                && (hit.end > span.end || has_break(hit))
+        };
+        if value.form() == Form::Prose || !self.patterns.has(span, overruns) {
+            return Ok(false);
+        }
+        let has_own = self.forms(Key::default(), value.text)?.iter().any(|hit| hit.data_type.is_secret());
+        Ok(has_own && self.patterns.disprove(span, overruns))
+    }
 }
 
 /// Returns whether a value has a key that doesn't stand right before it.

@@ -109,6 +109,12 @@ fn inverted_name(text: &str) -> Option<&str> {
 }
 
 fn secret(text: &str) -> &str {
+    // Four words of four letters have more vowels.
+    if plausible::is_app_password(text)
+        && text.split(' ').any(|group| !group.contains(['a', 'e', 'i', 'o', 'u', 'y']))
+    {
+        return text;
+    }
     let word = text.split_ascii_whitespace().next().unwrap_or_default();
     let value = word.trim_end_matches([',', ';', '.', '\'']);
     let begins_sentence =

@@ -253,8 +253,8 @@ impl<'d> Evidence<'d> {
         let string = value.string().text;
         let is_decoded = value.text != &string[span.clone()];
         let overlapping = self.patterns.overlapping(&span);
-        let had_foreign_context =
-            !overlapping.is_empty() && self.drop_foreign_context(scope, &value, &span)?;
+        let had_foreign_context = !overlapping.is_empty()
+            && (self.drop_foreign_context(scope, &value, &span)? | self.drop_overruns(&value, &span)?);
         let has_patterns = !overlapping.is_empty() && self.patterns.has(&span, |_| true);
         let whole = self.patterns.take(&span).map(|hit| Hit { start: 0, end: value.text.len(), ..hit });
         self.scan_by_key(scope, key, &value)?;
@@ -295,6 +295,9 @@ impl<'d> Evidence<'d> {
         }
         if scope.key.is_mail() && self.patterns.is_linked_to_address(string, &span) {
             scope.shows |= if key.names_third_party() { NAMES_PERSON } else { PERSONAL };
+        }
+        if !is_prose && !key.is_field() && value.text.contains('\n') {
+            self.add_letters_and_speakers(value.text, None);
         }
         self.keep_all(&value)?;
         self.address_block(key, &value);

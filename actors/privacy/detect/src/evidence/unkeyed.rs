@@ -4,7 +4,7 @@ use std::ops::Range;
 
 use aesp_data_types::keys::Key;
 use aesp_decode::{folding::Folded, json::Leaf, mime};
-use aesp_records::Event;
+use aesp_records::{Event, Form};
 use aesp_values::{diffs, named_lines, passwords, postal, speakers};
 
 use super::{Evidence, addressees, headless};
@@ -35,11 +35,12 @@ impl<'d> Evidence<'d> {
         }
         if !identifiers.is_empty() {
             self.add_found("PERSON", addressees::CONFIDENCE, addressees::names(text, events, identifiers));
-            self.add_found(
-                "PASSWORD",
-                BY_KEY,
-                identifiers.iter().filter_map(|login| password_after(text, login)),
-            );
+            let ends = value_ends(events);
+            let passwords = identifiers.iter().filter_map(|login| {
+                let end = ends.get(ends.partition_point(|end| *end <= login.end + " / ".len()));
+                password_after(&text[..end.copied().unwrap_or(text.len())], login)
+            });
+            self.add_found("PASSWORD", BY_KEY, passwords);
         }
         for cell in headless::personal_cells(text, events, identifiers) {
             let hit = self.hit_of(cell.data_type, headless::CONFIDENCE, cell.span);
@@ -94,7 +95,11 @@ impl<'d> Evidence<'d> {
         }
         self.add_found("PERSON", addressees::CONFIDENCE, speakers::names(text).into_iter().map(written));
         // A name that a record or an earlier result has keeps that evidence, and with it its owner.
-        self.add_found("PERSON", BY_PLACE, named_lines::names(text).into_iter().map(written));
+        self.add_found(
+            "PERSON",
+            BY_PLACE,
+            named_lines::names(text).into_iter().map(|name| written(before_closing_quote(text, name))),
+        );
     }
 
     pub(super) fn add_found(
@@ -115,13 +120,33 @@ impl<'d> Evidence<'d> {
     }
 }
 
+/// Leaves out the quote that ends a cell whose last line is a name.
+fn before_closing_quote(text: &str, name: Range<usize>) -> Range<usize> {
+    let is_closed = text[name.clone()].strip_suffix('"').is_some_and(|rest| !rest.contains('"'));
+    name.start..name.end - usize::from(is_closed)
+}
+
+/// Returns where the cells and other values of data end, in order.
+fn value_ends(events: &[Event<'_>]) -> Vec<usize> {
+    let mut ends = Vec::new();
+    for event in events {
+        if let Event::Value(value) = event
+            && value.form == Form::Data
+        {
+            ends.push(value.span.end);
+        }
+    }
+    ends.sort_unstable();
+    ends
+}
+
 /// Returns the password after an e-mail address: `ada@example.org / Heron2026x`.
 fn password_after(text: &str, login: &Hit<'_>) -> Option<Range<usize>> {
     let rest = LOGIN_SEPARATORS.iter().find_map(|separator| text[login.end..].strip_prefix(separator))?;
     let start = text.len() - rest.len();
     let word =
         rest[..rest.floor_char_boundary(passwords::MAX_BYTES + 1)].split(char::is_whitespace).next()?;
-    let word = word.trim_end_matches([',', '.', ')', '`', '"', '\'']);
+    let word = word.split("\\n").next()?.trim_end_matches([',', '.', ')', '`', '"', '\'']);
     (login.data_type.name == "EMAIL_ADDRESS" && passwords::is_mixed(word))
         .then_some(start..start + word.len())
 }

@@ -47,7 +47,14 @@ impl Remembered {
             let is_login = || text[sign..].starts_with('.') || is_in_file_name(&text[sign..]);
             let is_telling = || everyday::is_distinctive(given) || (is_also_word(given) && is_login());
             let is_given = || is_telling() && self.is_hidden_name(given);
-            if !surname.is_empty() && is_given() && self.is_name_in_cell(surname) {
+            // A file's name may have the surname first.
+            let is_inverted = || {
+                (everyday::is_distinctive(surname) || is_also_word(surname))
+                    && is_in_file_name(&text[sign..])
+                    && self.is_name_in_cell(given)
+                    && self.is_hidden_name(surname)
+            };
+            if !surname.is_empty() && ((is_given() && self.is_name_in_cell(surname)) || is_inverted()) {
                 found(sign - given.len()..sign, PERSON);
                 found(sign + 1..sign + 1 + surname.len(), PERSON);
             }

@@ -76,6 +76,7 @@ mod split_keys;
 mod statement_logs;
 mod structures;
 mod tenants;
+mod texts_in_cells;
 mod typeset;
 mod unkeyed;
 mod unlisted;

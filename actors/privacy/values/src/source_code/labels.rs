@@ -23,7 +23,7 @@ const RULES: [&str; 18] = [
     "required_if", "required_with", "required_without", "same", "throttle",
 ];
 /// What pandas does with a column.
-const AGGREGATIONS: [&str; 5] = ["first", "last", "count", "nunique", "size"];
+const AGGREGATIONS: [&str; 7] = ["first", "last", "count", "nunique", "size", "min", "max"];
 /// What the classes of Tailwind, Bootstrap and icon fonts begin with.
 #[rustfmt::skip]
 const CLASS_PREFIXES: [&str; 22] = [
@@ -74,6 +74,7 @@ pub(super) fn is_label(key: &str, value: &str) -> bool {
         || ends_with(&key_words, &value_words)
         || is_among(&TERMS, value.split('|').next().unwrap_or_default())
         || is_template(value)
+        || (key.contains("_PARAM_") && value == "pass")
         // The user and the password of a URL.
         || (key.contains("user_pass") && value == "git")
         || is_rule(value)

@@ -1,0 +1,58 @@
+//! A text gives the same findings in a cell as alone.
+
+use crate::{details::after, marked::check_texts};
+
+/// Returns a text as a value in several formats, beside a known key.
+fn in_cells(text: &str) -> [String; 5] {
+    let escaped = text.replace('\n', "\\n");
+    let cell = if text.contains([',', '\n']) { format!("\"{text}\"") } else { text.to_owned() };
+    [
+        format!("zip,body,amount,status\n«LOCATION 10115»,{cell},20,open\n"),
+        format!("[{{'zip': '«LOCATION 10115»', 'body': '{escaped}'}}]"),
+        format!("INSERT INTO tickets (zip, body) VALUES ('«LOCATION 10115»', '{text}');"),
+        format!("- zip: «LOCATION 10115»\n  body: \"{escaped}\"\n"),
+        format!("<ticket><zip>«LOCATION 10115»</zip><message>{text}</message></ticket>"),
+    ]
+}
+
+#[test]
+fn links_commands_and_letters_are_read_in_a_cell() {
+    for text in [
+        "https://example.org/reset?token=«SECRET Zq8Lm3Xv9Tb2Rk7Wn4Yc6Hd1»",
+        "mysql -uroot -p«PASSWORD hunter22»",
+        "curl -u bob:«PASSWORD hunter22» https://example.org",
+        "Hi,\nit broke.\n\nKind regards\n«PERSON Orla Penhale»",
+        "Dear Ms «PERSON Trevail»,\n\nthanks.",
+        "temp password is «PASSWORD Xk29dLq7»",
+        "my password is «PASSWORD Xk29dLq7»\nThanks",
+        "login «EMAIL_ADDRESS ann@example.org» / «PASSWORD Xk29dLq7»",
+    ] {
+        check_texts(&[text]);
+        check_texts(&in_cells(text).each_ref().map(String::as_str));
+    }
+}
+
+#[test]
+fn an_apps_password_may_be_the_only_setting() {
+    check_texts(&["password: «PASSWORD qwhz mkdp rtvx lbne»", "password: must have more text"]);
+}
+
+#[test]
+fn a_files_name_may_begin_with_an_everyday_surname() {
+    let later = after("first_name,last_name\nMark,Brown\nSarah,Hill\n");
+    assert_eq!(later("brown-mark.pdf, hill_sarah.pdf"), "[PERSON]-[PERSON].pdf, [PERSON]_[PERSON].pdf");
+}
+
+#[test]
+fn a_cell_with_quotes_needs_no_known_heading() {
+    check_texts(&[
+        "id,body,status\n1,\"it has db_password = \"\"«PASSWORD Xk29dlq7»\"\" in it\",open\n2,\"<add key=\"\"SmtpPassword\"\" value=\"\"«PASSWORD Zq81mmv3»\"\" />\",open\n",
+    ]);
+}
+
+#[test]
+fn an_address_block_is_read_in_a_printed_row() {
+    check_texts(&[
+        "[{'id': 1, 'body': '«PERSON Ngozi Adeyemi»\\n«LOCATION 4 Quay Road»\\n«LOCATION Truro TR1 2AB»'}]",
+    ]);
+}
