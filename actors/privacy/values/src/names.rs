@@ -353,7 +353,10 @@ pub fn is_abbreviation(word: &str) -> bool {
 /// Returns the length of the former name that follows a name, or 0: ` (née Kovacs)`, ` geb. Kovacs`.
 pub fn former_name_length(rest: &str) -> usize {
     let remark = rest.trim_start_matches([' ', ',']);
-    let Some((_, after)) = remark.split_once(' ').filter(|_| gives_former_name(remark)) else { return 0 };
+    if !gives_former_name(remark) {
+        return 0;
+    }
+    let Some((_, after)) = remark.split_once(' ') else { return 0 };
     let words = after.split([')', ']', ',', ';', '|', '\r', '\n']).next().unwrap_or_default();
     let name = plausible::leading_name(words).trim_end_matches('.');
     let end = rest.len() - after.len() + name.len();

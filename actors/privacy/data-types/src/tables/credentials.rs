@@ -189,7 +189,7 @@ pub(super) static ROWS: &[Row] = &[
         .examples(&["Password - «Kx82aab!»", "**Password** «Kx82aabQ»", "pw «Wint3rgarten» user ann", "Password → «Winter2024»", "the password Base64Encoded", "password AES256"]),
     PASSWORD.at("password is ").alone(0.7, r#"(?i:password is) "(?<v>[a-z]{3,12}(?: [a-z]{3,12}){2,7})(?<r>")"#).check(|words| !validation::is_message("password", words))
         .examples(&["The password is \"«correct horse battery»\".", "The password is \"not valid for this\"."]),
-    PASSWORD.at("pin ").alone(0.7, r"PIN (?:is )?(?<v>\d{4,6})(?<r>[^\d]|$)").examples(&["door code and PIN «4821».", "pin 1024", "PIN 13"]),
+    PASSWORD.at("pin ").alone(0.7, r"PIN (?:is )?(?<v>\d{4,6})(?<r>[^\d]|$)").examples(&["Her card has the PIN «4821».", "pin 1024", "PIN 13"]),
     PASSWORD.at("password is: ").alone(0.7, r"(?i:password is): +(?<v>[A-Za-z]{4,64})(?<r>\.?\r?(?:\n|$))").check(passwords::is_no_verdict)
         .examples(&["Your password is: «tiger»\nThanks", "The password is: invalid", "Your password is: too short"]),
     PASSWORD.at("passwort ist|passwort lautet|kennwort ist|kennwort lautet|de passe est|contraseña es|senha é|password è|wachtwoord is").check(plausible::password_not_word)
