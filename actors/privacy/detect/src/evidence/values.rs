@@ -247,9 +247,11 @@ impl<'d> Evidence<'d> {
             _ => rule,
         };
         let has_street = || (rule.row.name == "LOCATION" && postal::is_address(leaf.text)).then_some(true);
-        // One word below `driver` or `client` needs more to be a person's name.
-        let may_be_program =
-            scope.may_be_of_program && !leaf.text.contains(' ') && !given_names::has_given_name(leaf.text);
+        // One word in the `name` of a `driver` or a `client` needs more to be a person's.
+        let may_be_program = scope.may_be_of_program
+            && Self::key_text(&self.labels, scope, leaf).eq_ignore_ascii_case("name")
+            && !leaf.text.contains(' ')
+            && !given_names::has_given_name(leaf.text);
         let settled =
             if may_be_program { None } else { scope.parent.settles(&rule.data_type) }.or_else(has_street);
         if settled == Some(false) {

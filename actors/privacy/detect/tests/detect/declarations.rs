@@ -134,3 +134,11 @@ fn a_portrait_repeats_a_name_of_two_lines() {
         "<table><tr><th>Name</th><th>Email</th></tr><tr><td><img alt=\"«PERSON Rudo Chikore»\" src=\"a.jpg\">«PERSON Rudo»<br>«PERSON Chikore»</td><td>«EMAIL_ADDRESS r7@example.org»</td></tr></table>",
     ]);
 }
+
+#[test]
+fn a_clients_town_and_surname_are_no_programs() {
+    check_texts(&[
+        "{\"client\": {\"city\": \"«LOCATION Truro»\"}}",
+        "{\"driver\": {\"last\": \"«PERSON Trewin»\"}}",
+    ]);
+}
