@@ -20,13 +20,10 @@ mod goods;
 mod headless;
 mod listed_keys;
 mod listed_lines;
-mod locales;
 mod maps;
-mod name_forms;
 pub(crate) mod names;
 mod ordinary;
 pub(crate) mod plain_copy;
-mod prose;
 mod remainder;
 mod scope;
 mod sections;
@@ -37,7 +34,6 @@ mod translations;
 mod typed_records;
 mod unkeyed;
 mod unlisted;
-pub(crate) mod unusual;
 mod values;
 
 use std::{

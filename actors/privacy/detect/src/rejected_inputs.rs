@@ -8,11 +8,13 @@
 
 use std::ops::Range;
 
-use aesp_data_types::keys::{Key, Keys};
+use aesp_data_types::{
+    keys::{Key, Keys},
+    unusual,
+};
 use aesp_records::Form;
 
 use crate::{
-    evidence::unusual,
     hit::{Basis, Hit},
     rule_names,
     text::Scan,

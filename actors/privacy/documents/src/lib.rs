@@ -1,10 +1,17 @@
 //! Reads markup, contacts, calendars, mail, HL7 and X12 as records with keys. `aesp-records` calls it beside its other readers.
+//!
+//! The public modules read the output of one program each.
 
+pub mod blame;
 mod cards;
 mod hl7;
 mod lines;
 mod mail;
 mod markup;
+pub mod multipart;
+pub mod passwd;
+pub mod php;
+pub mod snapshot;
 mod writer;
 mod x12;
 

@@ -6,7 +6,6 @@
 //! [`slots()`] goes the other way: it says how a value has to be written at a place of a text.
 
 mod angle_brackets;
-mod blame;
 mod code;
 mod config;
 mod database_logs;
@@ -18,16 +17,12 @@ pub mod fuzzing;
 mod headed;
 mod leaders;
 mod margin;
-mod multipart;
-mod passwd;
-mod php;
 mod phrases;
 mod printed_strings;
 mod read;
 mod redis;
 mod side_by_side;
 mod slots;
-mod snapshot;
 mod sql_cases;
 mod statement_logs;
 mod tables;

@@ -17,6 +17,7 @@ mod wrappers;
 
 use std::ops::Range;
 
+use aesp_documents::{blame, multipart, passwd, php, snapshot};
 use aesp_record_model::{Escapes, Event, Form, Input, Records, Vocabulary, words::begins_with};
 
 use self::{
@@ -24,10 +25,9 @@ use self::{
     sections::{Margin, Section},
 };
 use crate::{
-    blame,
     code::{self, Language, Passage, Role, Syntax},
-    config, database_logs, escaped_json, forms, headed, leaders, multipart, passwd, php, printed_strings,
-    redis, side_by_side, snapshot, sql_cases, statement_logs, tables,
+    config, database_logs, escaped_json, forms, headed, leaders, printed_strings, redis, side_by_side,
+    sql_cases, statement_logs, tables,
 };
 
 /// How deep texts are read in texts, as in a string in a diff in a code fence. Each level reads its bytes once more.

@@ -2,6 +2,7 @@
 
 use aesp_data_types::{
     keys::{Field, Key, Keys, Role},
+    name_forms,
     rule::{Rule, is_among},
 };
 use aesp_records::{Form, in_angle_brackets};
@@ -15,7 +16,6 @@ use aesp_values::{
     plausible, validation,
 };
 
-use super::name_forms;
 use crate::tenant;
 
 #[rustfmt::skip]

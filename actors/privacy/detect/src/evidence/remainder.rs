@@ -5,12 +5,13 @@ use std::ops::Range;
 use aesp_data_types::{
     keys::{Key, Keys, Role},
     rule::Rule,
+    unusual,
 };
 use aesp_decode::{json::Leaf, words::without_zero_fraction};
 use aesp_records::Form;
 use aesp_values::{masks::is_masked, names, plausible};
 
-use super::{Evidence, contacts, doubts::Kind, scope::Scope, unlisted, unusual, values::ODD};
+use super::{Evidence, contacts, doubts::Kind, scope::Scope, unlisted, values::ODD};
 use crate::{
     Error,
     hit::{BY_KEY, Basis, Hit},

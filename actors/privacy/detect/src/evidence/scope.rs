@@ -5,7 +5,9 @@ mod siblings;
 
 use aesp_data_types::{
     keys::{Key, Role},
+    locales,
     member_names::Uses,
+    name_forms,
     rule::{Rule, is_among},
 };
 use aesp_decode::json::{Member, Shape, Step};
@@ -16,9 +18,7 @@ use self::siblings::{Outline, Siblings};
 use super::{
     Evidence, attributes,
     enclosing::Enclosing,
-    locales,
     maps::Map,
-    name_forms,
     names::{self, HASHER, Name, mixed},
 };
 use crate::{

@@ -6,7 +6,10 @@ use std::{
     ops::Range,
 };
 
-use aesp_data_types::keys::{Key, Keys, Role, Stem};
+use aesp_data_types::{
+    keys::{Key, Keys, Role, Stem},
+    prose,
+};
 use aesp_decode::{
     folding::Folded,
     json::{Leaf, Written},
@@ -19,7 +22,7 @@ use super::{
     enclosing::Enclosing,
     headless,
     maps::Map,
-    plain_copy, prose,
+    plain_copy,
     scope::{NAMES_PERSON, PERSONAL, Scope},
     sections::{self, contact_block_end, item_end},
     short_forms,

@@ -5,6 +5,7 @@ use std::sync::Arc;
 use aesp_data_types::{
     keys::{Key, Role, Stem},
     rule::{Rule, is_among},
+    unusual::is_literal,
 };
 use aesp_decode::{classes::Classes, decorations, json::Leaf, words::without_zero_fraction};
 use aesp_records::Form;
@@ -21,7 +22,6 @@ use super::{
     goods,
     scope::{ADDRESS, BORN, COUNTED, IN_DEPARTMENT, IN_SHOP, NAMED, NAMES_PERSON, PERSONAL, SUPPLIED, Scope},
     unlisted::{self, Candidate},
-    unusual::is_literal,
 };
 use crate::{
     Error, Place,

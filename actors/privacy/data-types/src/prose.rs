@@ -2,7 +2,7 @@
 
 use std::sync::LazyLock;
 
-use aesp_data_types::{
+use crate::{
     keys::{Key, Role},
     rule::{Rule, ascii},
 };
@@ -16,7 +16,7 @@ const FOLDED_BYTES: usize = 512;
 const NAME_BYTES: usize = 128;
 
 /// Returns the value that a text after a key begins with.
-pub(super) fn leading_value<'t>(key: Key<'_>, text: &'t str) -> &'t str {
+pub fn leading_value<'t>(key: Key<'_>, text: &'t str) -> &'t str {
     let Some(plain) = Folded::of_labelled(&text[..text.floor_char_boundary(FOLDED_BYTES)]) else {
         return plain_value(key, text);
     };

@@ -1,6 +1,6 @@
 //! Recognises the members that give one form of the name above them: `"name": {"legal": …, "label": …}`.
 
-use aesp_data_types::{
+use crate::{
     keys::{Keys, Role},
     rule::is_among,
 };
@@ -14,12 +14,13 @@ const VARIANTS: [&str; 14] = [
 /// The definitions of forms and the files of translations have these too.
 const DISPLAYS: [&str; 7] = ["label", "display", "descriptor", "rendered", "short", "long", "original"];
 
-pub(super) fn is_form(member: &str) -> bool {
+/// Returns whether a member has the name above it in one of its forms.
+pub fn is_form(member: &str) -> bool {
     is_among(&VARIANTS, member) || is_among(&DISPLAYS, member)
 }
 
 /// Returns whether a member such as `label` says how the field is shown, and not whose name it has.
-pub(super) fn is_caption(keys: &Keys, member: &str, value: &str) -> bool {
+pub fn is_caption(keys: &Keys, member: &str, value: &str) -> bool {
     let last_step = member.rsplit('.').next().unwrap_or(member);
     if !is_among(&DISPLAYS, last_step) {
         return false;

@@ -12,7 +12,8 @@ const MAX_LABEL_BYTES: usize = 64;
 /// How far after the last cell's copy in a row's name the next one begins at most.
 const MAX_COPY_DISTANCE: usize = 256;
 
-pub(crate) fn read<'t>(input: Input<'t, '_>, records: &mut Records<'t>) {
+/// Adds the records of a text that is a snapshot.
+pub fn read<'t>(input: Input<'t, '_>, records: &mut Records<'t>) {
     let text = &input.text[input.start..];
     if memchr::memchr(b' ', text.as_bytes()).is_none()
         || !text.contains("- ")

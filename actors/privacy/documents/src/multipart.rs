@@ -10,7 +10,7 @@ use memchr::memmem::Finder;
 static DISPOSITION: LazyLock<Finder<'static>> = LazyLock::new(|| Finder::new("form-data; name="));
 
 /// Adds one record with the fields that are no files.
-pub(crate) fn fields<'t>(input: Input<'t, '_>, records: &mut Records<'t>) {
+pub fn fields<'t>(input: Input<'t, '_>, records: &mut Records<'t>) {
     let text = input.text;
     let depth = records.depth();
     let mut at = input.start;

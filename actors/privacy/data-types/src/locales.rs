@@ -1,6 +1,6 @@
 //! Recognises the members that give one value in several languages or scripts: `{"en": "Khoury", "ar": "خوري"}`.
 
-use aesp_data_types::{keys::Key, rule::is_among};
+use crate::{keys::Key, rule::is_among};
 
 /// The codes of ISO 639-1 for widely written languages. Indonesian's `id` is left out.
 const LANGUAGES: &str = "af am ar az be bg bn bo bs ca cs cy da de dv el en es et eu fa fi fr ga gl gu ha he hi hr hu hy ig is it iw ja ka kk km \
@@ -13,7 +13,7 @@ const SCRIPTS: [&str; 16] = [
 ];
 
 /// Returns whether a member has the value of the key above it. Under `password`, it is the label of a form.
-pub(super) fn is_translation(outer: Key<'_>, name: &str) -> bool {
+pub fn is_translation(outer: Key<'_>, name: &str) -> bool {
     outer.rules.iter().all(|rule| !rule.data_type.is_secret()) && is_locale(name)
 }
 

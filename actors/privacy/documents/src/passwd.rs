@@ -11,7 +11,7 @@ const FIRST_PERSONAL_ID: u32 = 500;
 static HOME: LazyLock<Finder<'static>> = LazyLock::new(|| Finder::new(":/home/"));
 
 /// Reads `ada:x:1000:1000:Ada Byron,,,:/home/ada:/bin/bash`.
-pub(crate) fn names<'t>(input: Input<'t, '_>, records: &mut Records<'t>) {
+pub fn names<'t>(input: Input<'t, '_>, records: &mut Records<'t>) {
     let mut at = input.start;
     while let Some(distance) = HOME.find(&input.text.as_bytes()[at..]) {
         let home = at + distance;

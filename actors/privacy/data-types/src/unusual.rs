@@ -1,15 +1,17 @@
 //! Tells a value of an unusual form from code, a placeholder or a flag, under a key that is certain.
 
-use aesp_data_types::rule::Rule;
+use crate::rule::Rule;
 use aesp_decode::words::without_zero_fraction;
 use aesp_records::Form;
 use aesp_values::{masks::is_masked, names, phones, plausible, source_code};
 
-pub(super) const MAX_BYTES: usize = 512;
+/// No longer value is judged.
+pub const MAX_BYTES: usize = 512;
 const MAX_SIZE_DIGITS: usize = 3;
 const MIN_SENTENCE_WORDS: usize = 5;
 
-pub(crate) fn is_literal(rule: &Rule, key: &str, text: &str, form: Form) -> bool {
+/// Returns whether a text is a value of its key's type, though it lacks the usual form.
+pub fn is_literal(rule: &Rule, key: &str, text: &str, form: Form) -> bool {
     let value = without_zero_fraction(text.trim_ascii());
     if value.len() > MAX_BYTES || form == Form::Prose || is_masked(value) {
         return false;

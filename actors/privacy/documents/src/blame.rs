@@ -11,7 +11,7 @@ const MARGIN_BYTES: usize = 512;
 const DATE: &[u8] = b" 0000-00-00 ";
 
 /// Reads `3f2a9c1e (Ada Byron 2026-01-02 10:00:00 +0100 12) …`, and the lines `author` and `committer` of `--porcelain`.
-pub(crate) fn authors<'t>(input: Input<'t, '_>, records: &mut Records<'t>) {
+pub fn authors<'t>(input: Input<'t, '_>, records: &mut Records<'t>) {
     let mut start = input.start;
     while let rest @ [first, ..] = &input.text.as_bytes()[start..] {
         let may_be_blame = first.is_ascii_hexdigit() || *first == b'^';

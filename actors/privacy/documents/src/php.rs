@@ -17,7 +17,7 @@ struct Scalar {
 }
 
 /// Adds a record for each array or object whose first key is a string.
-pub(crate) fn read<'t>(input: Input<'t, '_>, records: &mut Records<'t>) {
+pub fn read<'t>(input: Input<'t, '_>, records: &mut Records<'t>) {
     let mut at = input.start;
     while let Some(found) = FIRST_MEMBER.find(&input.text.as_bytes()[at..]) {
         at = members(input.text, at + found + ":{".len(), records);
