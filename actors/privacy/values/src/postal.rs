@@ -159,6 +159,20 @@ pub fn after_name(text: &str, end: usize) -> Option<Range<usize>> {
     is_address(address).then_some(start..start + address.len())
 }
 
+/// Returns the rest of an address whose first part ends at `end`, if semicolons join its parts: `Flat 2; 12 Fore St; Truro`.
+pub fn after_semicolon(text: &str, end: usize) -> Option<Range<usize>> {
+    let rest = text[end..text.floor_char_boundary(end + MAX_BYTES)].lines().next()?.strip_prefix("; ")?;
+    let is_part = |part: &&str| {
+        let part = part.trim_matches([' ', ';']);
+        may_be_line(part)
+            && (is_address(part) || !part.split(' ').any(|word| word.starts_with(char::is_lowercase)))
+    };
+    let length = rest.split_inclusive(';').take_while(is_part).map(str::len).sum();
+    let parts = rest[..length].trim_end_matches([';', '.', ' ']);
+    let start = end + "; ".len();
+    (!parts.is_empty()).then_some(start..start + parts.len())
+}
+
 /// Returns the lines of the address below a value that ends its line at `end`, up to the last with a street or a postcode.
 pub fn block_below(text: &str, end: usize) -> Vec<Range<usize>> {
     let rest = &text[end..text.floor_char_boundary(end + MAX_BLOCK_LINES * MAX_BYTES)];
@@ -257,7 +271,23 @@ pub fn addressed_blocks_in_html(text: &str) -> Vec<AddressedBlock> {
         is_addressed(name, &Vec::from_iter(lines.iter().map(|line| &text[line.clone()])))
             .then(|| AddressedBlock { name: line.len() - name.len()..line.len(), lines })
     };
-    text.match_indices("<br").filter_map(|(end, _)| block(end)).collect()
+    // The first line of an element's text may also end with a plain line break.
+    let is_after_tag = |end: &usize| {
+        text[..*end]
+            .bytes()
+            .rev()
+            .take(MAX_NAME_BYTES)
+            .take_while(|byte| *byte != b'\n')
+            .skip(2)
+            .any(|byte| byte == b'>')
+    };
+    let plain_breaks = memchr::memchr_iter(b'\n', text.as_bytes()).filter(is_after_tag);
+    let plain_breaks = if text.contains("</") { Some(plain_breaks) } else { None };
+    text.match_indices("<br")
+        .map(|(end, _)| end)
+        .chain(plain_breaks.into_iter().flatten())
+        .filter_map(block)
+        .collect()
 }
 
 /// A name that may be a firm's needs both a street and a postcode. A year before a word reads as the latter.

@@ -119,7 +119,7 @@ fn is_version(rule: &Rule, value: &str) -> bool {
 fn is_numbered_column(keys: &Keys, rule: &Rule, value: &str) -> bool {
     let name = value.trim_end_matches(|sign: char| sign.is_ascii_digit());
     value.len() - name.len() == 1
-        && !name.contains(' ')
+        && !name.contains([' ', '+'])
         && keys.read(value.as_bytes()).rules.iter().any(|other| other.row.name == rule.row.name)
 }
 

@@ -203,7 +203,13 @@ impl<'d> Evidence<'d> {
         }
         let builtin = self.detector.builtin;
         let is_name = plausible::full_name(value.text);
-        let beside = if is_name { postal::after_name(text, span.end) } else { None };
+        let beside = match key.rules.first() {
+            Some(rule) if rule.row.name == "LOCATION" && value.form() == Form::Prose => {
+                postal::after_semicolon(text, span.end)
+            }
+            _ if is_name => postal::after_name(text, span.end),
+            _ => None,
+        };
         let below = postal::block_below(text, beside.as_ref().map_or(span.end, |beside| beside.end));
         for line in beside.into_iter().chain(below) {
             let written = &text[line.clone()];

@@ -83,6 +83,7 @@ mod unlisted;
 mod unmarked_labels;
 mod unquoted_rows;
 mod unusual;
+mod value_ends;
 mod whole_files;
 mod whole_values;
 mod wrapped_headings;

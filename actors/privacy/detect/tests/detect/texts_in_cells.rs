@@ -56,3 +56,19 @@ fn an_address_block_is_read_in_a_printed_row() {
         "[{'id': 1, 'body': '«PERSON Ngozi Adeyemi»\\n«LOCATION 4 Quay Road»\\n«LOCATION Truro TR1 2AB»'}]",
     ]);
 }
+
+#[test]
+fn a_table_in_a_cell_is_read() {
+    check_texts(&[
+        "id,note\n1,\"last_name,dob\n«PERSON Oldenkamp»,«DATE_OF_BIRTH 1981-03-04»\n«PERSON Trewin»,«DATE_OF_BIRTH 1975-11-02»\"",
+        "id,n,note\n1,1,\"| last_name | dob |\n|---|---|\n| «PERSON Oldenkamp» | «DATE_OF_BIRTH 1981-03-04» |\"",
+    ]);
+}
+
+#[test]
+fn an_address_block_may_begin_right_after_a_tag() {
+    check_texts(&[
+        "<note>«PERSON Marit Oldenkamp»\n«LOCATION 12 Fore Street»\n«LOCATION Truro TR1 2AB»</note>",
+        "<note>Heron Bakery\n12 Fore Street\nTruro TR1 2AB</note>",
+    ]);
+}

@@ -4,7 +4,7 @@ use std::ops::Range;
 
 use aesp_record_model::{
     Escapes, Form, Input, Value,
-    words::{is_particle, raised_suffix},
+    words::{is_among, is_particle, raised_suffix},
 };
 
 use super::{
@@ -15,6 +15,11 @@ use super::{
 use crate::in_angle_brackets;
 
 const BRACKET_BYTES: usize = 256;
+/// Keys of ADO.NET, ODBC and libpq.
+#[rustfmt::skip]
+const CONNECTION_KEYS: [&str; 12] = [
+    "server", "data source", "host", "port", "database", "initial catalog", "dbname", "driver", "user", "user id", "username", "uid",
+];
 
 /// Returns the value after a head in a line. It ends before `limit`, where the next pair begins.
 pub(super) fn bare(input: Input<'_, '_>, head: &Head<'_>, limit: usize) -> Option<Value<'static>> {
@@ -30,10 +35,12 @@ pub(super) fn bare(input: Input<'_, '_>, head: &Head<'_>, limit: usize) -> Optio
         }
     }
     if let Some(closer) = closer_of(&text[start..]) {
-        let inside =
-            markup::after(text, start + 1, BRACKET_BYTES).split_once(closer).map(|(inside, _)| inside);
-        match inside {
-            Some(inside) => {
+        match markup::after(text, start + 1, BRACKET_BYTES).split_once(closer) {
+            Some((inside, rest)) if continues_secret(input, head, inside, rest) => {
+                let word = first_word(&text[start..limit.max(start)]);
+                return Some(data(start..start + length(word)));
+            }
+            Some((inside, _)) => {
                 return is_bracketed_value(inside).then(|| data(start + 1..start + 1 + inside.len()));
             }
             None if text[start + 1..limit.max(start + 1)].trim_end().contains(['"', '\'', ' ']) => {
@@ -75,10 +82,12 @@ pub(super) fn bare(input: Input<'_, '_>, head: &Head<'_>, limit: usize) -> Optio
     let span = start..start + value.len();
     let is_description = form == Form::Prose && sentences::is_description(head.key, value);
     let is_reference = form == Form::Prose && expressions::is_reference(first_word(value));
+    let is_code = |is_setting| expressions::is_code(input, head, span.clone(), is_setting);
+    let is_literal = || head.sign == Sign::TightEquals && is_in_connection(text, head) && !is_code(true);
     if value.is_empty()
         || is_description
         || is_reference
-        || expressions::is_code(input, head, span.clone(), is_query || head.sign == Sign::Space)
+        || (is_code(is_query || head.sign == Sign::Space) && !is_literal())
     {
         return None;
     }
@@ -91,6 +100,23 @@ pub(super) fn bare(input: Input<'_, '_>, head: &Head<'_>, limit: usize) -> Optio
         escapes_of(head, value)
     };
     Some(Value { key: None, span, form, escapes })
+}
+
+/// Returns whether the brackets that a secret begins with are a part of it: `[Zx81]=ok`.
+fn continues_secret(input: Input<'_, '_>, head: &Head<'_>, inside: &str, rest: &str) -> bool {
+    let goes_on = rest.starts_with(|next: char| next.is_alphanumeric() || "=!@#$%^+-_?~".contains(next));
+    goes_on && is_bracketed_value(inside) && input.vocabulary.is_secret(head.key)
+}
+
+/// Returns whether a pair follows those that name a server or an account in a connection string, which has no variables.
+fn is_in_connection(text: &str, head: &Head<'_>) -> bool {
+    let before = markup::before(text, 0, head.start, BRACKET_BYTES);
+    let Some(separator) = before.chars().next_back().filter(|last| matches!(last, ';' | ' ')) else {
+        return false;
+    };
+    let line = before.rsplit(['\n', '"', '\'', '(']).next().unwrap_or_default();
+    let keys = line.split(separator).filter_map(|pair| pair.split_once('=')).map(|(key, _)| key.trim_start());
+    !line.contains(", ") && keys.filter(|key| is_among(&CONNECTION_KEYS, key)).nth(1).is_some()
 }
 
 /// Returns a secret of several words, if its variable stands in quotes with it: `"SMTP_PASSWORD=abcd efgh"`.

@@ -99,7 +99,7 @@ fn is_distinct(value: &str) -> bool {
     let second = words.next().unwrap_or_default();
     let has_digit = first.contains(|sign: char| sign.is_ascii_digit()) && !first.contains(['[', '(', '<']);
     let is_name = first.starts_with(char::is_uppercase)
-        && first.contains(char::is_lowercase)
+        && (first.contains(char::is_lowercase) || first.ends_with('.'))
         && !OPENING_WORDS.contains(&first);
     let continues =
         second.starts_with(|sign: char| sign.is_uppercase() || sign.is_ascii_digit()) || is_particle(second);

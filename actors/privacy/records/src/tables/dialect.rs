@@ -115,8 +115,8 @@ impl Dialect {
             }
             let next = ahead.lines.next()?;
             // Two whole rows are more likely than a cell that looks like them.
-            if *is_row_complete.get_or_insert_with(|| self.is_row(opener.text, column))
-                && self.is_row(next.text, 0)
+            if *is_row_complete.get_or_insert_with(|| self.width == Some(self.cells(opener.text, column)))
+                && self.width.is_some_and(|width| width > 1 && self.cells(next.text, 0) >= width)
             {
                 return None;
             }
@@ -130,9 +130,9 @@ impl Dialect {
         Some(Cell { content, escapes })
     }
 
-    /// Returns whether a text has all the cells of a row from a column on.
-    fn is_row(&self, text: &str, column: usize) -> bool {
-        self.width.is_some_and(|width| width > 1 && column + self.count_delimiters(text) + 1 >= width)
+    /// Returns how many cells a row has that goes on with a text from a column on.
+    fn cells(&self, text: &str, column: usize) -> usize {
+        column + self.count_delimiters(text) + 1
     }
 
     fn count_quotes(&self, text: &[u8]) -> usize {

@@ -1,4 +1,4 @@
-//! The cells with quotes of their own, in a CSV file without a known heading. Doubled, those hide the cell's records from the readers.
+//! The cells with quotes or lines of their own, in a CSV file without a known heading. The file hides their records from the readers.
 
 use aesp_record_model::{Container, Escapes, Form, Input, Records, Value};
 
@@ -17,8 +17,8 @@ pub(super) fn read(input: Input<'_, '_>, records: &mut Records<'_>) {
         let start = at + skipped + 1;
         let end = start + crate::escaped_json::cell_length(&text[start..]);
         // JSON is read with its doubled quotes.
-        let has_quotes = text[start..end].contains('"') && !text[start..].starts_with(['{', '[']);
-        if has_quotes && text[..start - 1].ends_with([delimiter, '\n']) {
+        let is_hidden = text[start..end].contains(['"', '\n']) && !text[start..].starts_with(['{', '[']);
+        if is_hidden && text[..start - 1].ends_with([delimiter, '\n']) {
             records.open(None, Container::Record, start);
             records.value(Value {
                 key: None,

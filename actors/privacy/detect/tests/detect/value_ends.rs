@@ -1,0 +1,41 @@
+//! Values without quotes that have signs, or that read like variables.
+
+use crate::marked::check_texts;
+
+#[test]
+fn a_connection_string_has_no_variables() {
+    check_texts(&[
+        "Server=db;User Id=sa;Password=«PASSWORD myPassword»;",
+        "Server=db;Uid=sa;Pwd=«PASSWORD Secret_Key»;",
+        "host=db user=app password=«PASSWORD my_password» dbname=x",
+        "Server=db;User Id=sa;Password=${DB_PASSWORD};",
+        "connect(host=db, user=app, password=my_password)",
+    ]);
+}
+
+#[test]
+fn a_secret_goes_on_after_its_brackets() {
+    check_texts(&[
+        "Password: «PASSWORD [Zx81]=ok»",
+        "password=«PASSWORD [Zx81]=ok»",
+        "password=[«PASSWORD Zx81aab»] ok=true",
+    ]);
+}
+
+#[test]
+fn an_address_goes_on_after_a_semicolon() {
+    check_texts(&[
+        "Address: «LOCATION Flat 2»; «LOCATION 12 Fore St; Truro»",
+        "Address: «LOCATION 12 Fore St»; call before noon",
+    ]);
+}
+
+#[test]
+fn a_name_in_a_string_may_begin_with_initials() {
+    check_texts(&["x = \"Full name: «PERSON J.R.R. Oldenkamp»\"\nprint(x)"]);
+}
+
+#[test]
+fn a_box_with_one_digit_is_no_numbered_column() {
+    check_texts(&["GET /x?address=«LOCATION PO+Box+4»"]);
+}
