@@ -2,15 +2,17 @@
 
 use std::{collections::HashSet, sync::Arc};
 
-use aesp_privacy::{Hints, SubjectPart, parts_of};
+use aesp_privacy::{Detector, Hints, LookUp, SubjectPart, parts_of};
 use aesp_proto::{
     Error, PrincipalId, SessionId, TenantId,
     v1::{ExportDataSubjectResponse, FunctionResult, SubjectResult, SubjectValue},
 };
 use aesp_session::{OutcomeRow, OutcomeState, next_outcome};
-use aesp_storage::Blind;
+use aesp_storage::{Blind, TenantKeys};
 use bytes::Bytes;
 use prost::Message;
+use serde_json::Value;
+use tokio::task::spawn_blocking;
 
 use crate::Calls;
 
@@ -52,18 +54,55 @@ impl Calls {
             let contract = view.catalog.find(&row.tool, Some(&row.version));
             let known = self.unseal_for_export(tenant, session, &mut row).await?;
             let Some(content) = content_of(&row)? else { continue };
-            let hints = Hints { schema: contract.map(|compiled| compiled.contract().result()), known: &[] };
-            // What can't be scanned may be about anybody.
-            let Ok(findings) = known.look_up.detector(&detector).scan(&content, &hints) else { continue };
-            let parts = parts_of(&keys, &content, &findings, subject, is_named, &known.look_up);
-            add(parts.certain, &origin, &mut page.values, &mut page.results);
-            let review = page.needs_review.get_or_insert_default();
-            add(parts.doubtful, &origin, &mut review.values, &mut review.results);
+            let stored = StoredResult {
+                content,
+                schema: contract.map(|compiled| compiled.contract().result().clone()),
+                look_up: known.look_up,
+                is_named,
+                origin,
+            };
+            let detector = Arc::clone(&detector);
+            let keys = Arc::clone(&keys);
+            let mut filled = std::mem::take(page);
+            // Scanning a page takes long enough to stall the node's calls and its lease.
+            let scan = spawn_blocking(move || {
+                stored.add_to(&mut filled, &detector, &keys, subject);
+                filled
+            });
+            *page = scan.await.map_err(Error::internal)?;
             if page.encoded_len() > PAGE_BYTES {
                 break;
             }
         }
         Ok(after)
+    }
+}
+
+/// The content of an unsealed outcome, with what its scan needs.
+struct StoredResult {
+    content: Bytes,
+    schema: Option<Value>,
+    look_up: LookUp,
+    /// Whether its call named only the subject.
+    is_named: bool,
+    origin: SubjectResult,
+}
+
+impl StoredResult {
+    fn add_to(
+        &self,
+        page: &mut ExportDataSubjectResponse,
+        detector: &Arc<Detector>,
+        keys: &TenantKeys,
+        subject: PrincipalId,
+    ) {
+        let hints = Hints { schema: self.schema.as_ref(), known: &[] };
+        // What can't be scanned may be about anybody.
+        let Ok(findings) = self.look_up.detector(detector).scan(&self.content, &hints) else { return };
+        let parts = parts_of(keys, &self.content, &findings, subject, self.is_named, &self.look_up);
+        add(parts.certain, &self.origin, &mut page.values, &mut page.results);
+        let review = page.needs_review.get_or_insert_default();
+        add(parts.doubtful, &self.origin, &mut review.values, &mut review.results);
     }
 }
 

@@ -12,7 +12,7 @@ pub mod trie;
 
 use std::{collections::BTreeMap, sync::Arc};
 
-use aesp_decode::{expressions::columns_in, folding::may_fold, words::run_start};
+use aesp_decode::{folding::may_fold, words::run_start};
 use aesp_records::Vocabulary;
 
 pub use self::meaning::{Field, Key, Role};
@@ -161,12 +161,7 @@ impl Keys {
 
     /// Returns the meaning of a key, or of the column in an expression of SQL.
     pub fn read(&self, key: &[u8]) -> Key<'_> {
-        if let Some(renamed) = self.read_alias(key) {
-            return renamed;
-        }
-        let columns = columns_in(key);
-        let field = columns.iter().map(|column| self.read_name(column.as_bytes())).find(Key::is_field);
-        field.unwrap_or_else(|| self.read_name(key))
+        self.read_alias(key).unwrap_or_else(|| self.read_expression(key))
     }
 
     fn read_name(&self, key: &[u8]) -> Key<'_> {

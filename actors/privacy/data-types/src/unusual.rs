@@ -45,6 +45,12 @@ pub fn is_literal(rule: &Rule, key: &str, text: &str, form: Form) -> bool {
     fits && plausible::password(value)
 }
 
+/// Returns whether a value of a type may stand somewhere in a text that a query has joined.
+pub fn may_hold(rule: &Rule, text: &str) -> bool {
+    let needs_digit = rule.data_type.identifies || rule.row.name == "DATE_OF_BIRTH";
+    plausible::present(text) && !is_masked(text) && (!needs_digit || plausible::has_digit(text))
+}
+
 /// Returns whether a value is a size in source code, or a sentence with a count: `We'll text you a 6-digit code`.
 fn is_about_number(rule: &Rule, value: &str, form: Form) -> bool {
     let digits = value.matches(char::is_numeric).count();

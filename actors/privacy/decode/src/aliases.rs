@@ -4,7 +4,7 @@ use std::{mem::take, ops::Range};
 
 use aesp_records::is_among;
 
-use crate::expressions::{MAX_BYTES, is_in_name, shown_columns};
+use crate::expressions::{MAX_BYTES, is_concatenation, is_in_name, shown_columns};
 
 /// The words after which a list of columns begins, and those before which it ends.
 const OPENERS: [&str; 2] = ["select", "returning"];
@@ -21,6 +21,8 @@ pub struct Alias<'q> {
     pub columns: Vec<&'q str>,
     /// Whether it counts rows.
     pub is_count: bool,
+    /// Whether it joins its columns to each other or to strings.
+    pub is_joined: bool,
 }
 
 /// The words, strings and signs of a query, without its comments.
@@ -92,7 +94,8 @@ impl Item {
         let columns = results.into_iter().flat_map(shown_columns).collect();
         let is_count =
             expression.split_once('(').is_some_and(|(function, _)| is_among(&["count", "sum"], function));
-        Alias { name: if is_renamed || is_column { name } else { "" }, columns, is_count }
+        let name = if is_renamed || is_column { name } else { "" };
+        Alias { name, columns, is_count, is_joined: is_concatenation(whole) }
     }
 }
 
@@ -109,14 +112,14 @@ struct Query<'q> {
 
 impl<'q> Query<'q> {
     fn end_item(&mut self, query: &'q str) -> Option<Alias<'q>> {
-        let Alias { name, columns, is_count } = self.item.take()?.column(query);
+        let alias = self.item.take()?.column(query);
         if !self.is_union {
             self.names.truncate(self.position);
-            self.names.push(name);
+            self.names.push(alias.name);
         }
         let name = self.names.get(self.position).copied().unwrap_or_default();
         self.position += 1;
-        (!name.is_empty() && (is_count || !columns.is_empty())).then_some(Alias { name, columns, is_count })
+        (!name.is_empty() && (alias.is_count || !alias.columns.is_empty())).then_some(Alias { name, ..alias })
     }
 }
 
@@ -169,11 +172,12 @@ fn members_in(query: &str) -> Vec<Alias<'_>> {
                 && starts.len().is_multiple_of(2)
                 && token.start - name <= MAX_BYTES
             {
-                let columns = shown_columns(query[value..token.start].trim());
+                let expression = query[value..token.start].trim();
                 members.push(Alias {
                     name: query[name..value - 1].trim().trim_matches(['\'', '"']),
-                    columns,
+                    columns: shown_columns(expression),
                     is_count: false,
+                    is_joined: is_concatenation(expression),
                 });
             }
             starts.push(token.end);

@@ -2,7 +2,7 @@
 
 use aesp_records::{SQL_TYPES, is_among, is_cast};
 
-pub(crate) const MAX_BYTES: usize = 256;
+pub(crate) const MAX_BYTES: usize = 1_024;
 /// Functions whose result shows their argument.
 #[rustfmt::skip]
 const FUNCTIONS: [&str; 56] = [
@@ -44,6 +44,17 @@ pub(crate) fn shown_columns(expression: &str) -> Vec<&str> {
     } else {
         Vec::new()
     }
+}
+
+/// Returns whether an expression joins its columns to each other or to strings.
+#[must_use]
+pub fn is_concatenation(expression: &str) -> bool {
+    let is_joining = |call: &str| {
+        let name = call.strip_suffix('(').and_then(|before| before.rsplit(|sign| !is_in_name(sign)).next());
+        name.is_some_and(|name| is_among(&["concat", "concat_ws", "printf", "format"], name))
+    };
+    let mut code = expression.split('\'').step_by(2);
+    code.any(|code| code.contains("||") || code.contains('+') || code.split_inclusive('(').any(is_joining))
 }
 
 pub(crate) fn is_in_name(sign: char) -> bool {

@@ -249,7 +249,7 @@ impl<'f> Tree<'f> {
     /// Returns a node's relation, which an item has from its list.
     fn relation(&self, node: &Node<'_>) -> Relation {
         match (node.part.relation, self.nodes[node.parent].part.relation) {
-            (Relation::Detail | Relation::ThirdParty, _) => node.part.relation,
+            (Relation::Detail | Relation::ThirdParty | Relation::Actor, _) => node.part.relation,
             (_, Relation::People) if self.is_item(node) => Relation::People,
             (Relation::None, inherited @ (Relation::Detail | Relation::ThirdParty)) if self.is_item(node) => {
                 inherited

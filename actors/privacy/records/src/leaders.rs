@@ -122,7 +122,7 @@ fn is_label(text: &str) -> bool {
 }
 
 /// Returns whether a text is data, and neither the pages in a table of contents, a check's result nor a description.
-fn is_value(text: &str) -> bool {
+pub(crate) fn is_value(text: &str) -> bool {
     let first = text.split([' ', ',', ':']).next().unwrap_or_default();
     let is_page = |page: &str| {
         page.len() <= 3

@@ -8,6 +8,7 @@
 mod angle_brackets;
 mod code;
 mod config;
+mod dashes;
 mod database_logs;
 mod escaped_json;
 mod escaped_letters;

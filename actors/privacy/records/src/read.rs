@@ -26,8 +26,8 @@ use self::{
 };
 use crate::{
     code::{self, Language, Passage, Role, Syntax},
-    config, database_logs, escaped_json, forms, headed, leaders, printed_strings, redis, side_by_side,
-    sql_cases, statement_logs, tables,
+    config, dashes, database_logs, escaped_json, forms, headed, leaders, printed_strings, redis,
+    side_by_side, sql_cases, statement_logs, tables,
 };
 
 /// How deep texts are read in texts, as in a string in a diff in a code fence. Each level reads its bytes once more.
@@ -319,6 +319,7 @@ fn read_printed<'t>(input: Input<'t, '_>, records: &mut Records<'t>) {
         return;
     }
     leaders::read(input, records);
+    dashes::read(input, records);
     side_by_side::read(input, records);
     redis::hashes(input, records);
     passwd::names(input, records);

@@ -61,3 +61,13 @@ async fn her_second_address_is_erased_though_her_record_mentions_somebody() {
     assert!(!fixture.reverses(SESSION, &second).await);
     assert!(fixture.reverses(SESSION, &tokens[1]["email"]).await);
 }
+
+#[tokio::test]
+async fn her_number_in_an_entry_that_somebody_else_made_is_erased_with_her() {
+    for key in ["author", "user", "by"] {
+        let change = json!({ key: PIET, "field": "phone", "old": "+44 20 7946 0958" });
+        assert_eq!(remains("history", &change, ["/old", &format!("/{key}")]).await, [false, true], "{key}");
+    }
+    let comment = json!({ "author": "Piet Haverkorn", "body": CARD });
+    assert_eq!(remains("comments", &comment, ["/body"]).await, [false]);
+}

@@ -80,7 +80,7 @@ pub static TRANSLATIONS: &[(&str, &str)] = &[
     ("first name", "FrstNm|GvnNm|MddlNm|Srnm"),
     ("street", "StrtNm|AdrLine|BldgNb|BldgNm|PstBx"),
     ("home city", "TwnNm|TwnLctnNm"),
-    ("postal code", "PstCd|PostalZone"),
+    ("postal code", "PstCd|PstlCd|PostalZone"),
     ("city", "CityName"),
     ("phone", "PhneNb|MobNb|FaxNb"),
 

@@ -114,6 +114,12 @@ pub(crate) fn is_respelled(value: &str) -> bool {
     ["$ecret", "$ecure", "$uper", "$trong"].iter().any(|start| value.starts_with(start))
 }
 
+/// Returns whether a word of a message is a variable of a shell or of Perl: `$cwd`.
+pub(crate) fn is_interpolated(word: &str) -> bool {
+    let is_in_name = |sign: char| sign.is_ascii_lowercase() || "_()\\".contains(sign);
+    word.strip_prefix('$').is_some_and(|name| name.chars().all(is_in_name)) && !is_respelled(word)
+}
+
 /// Returns whether the word after `password is:` is the password, and no verdict on it.
 pub fn is_no_verdict(word: &str) -> bool {
     #[rustfmt::skip]

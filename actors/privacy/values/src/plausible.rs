@@ -291,6 +291,7 @@ pub fn password(value: &str) -> bool {
             | [b'$', b'{' | b'(', ..]
             | [b'#', b'{', .., b'}']
             | [b'%', .., b'%']
+            | [b'@', b'a'..=b'z', .., b'a'..=b'z', b'@']
             | [b'%', b'(', .., b's']
             | [b'%', .., b'0'..=b'9' | b'$' | b'%', b's']
     ) || value.strip_prefix('$').is_some_and(is_variable);
@@ -302,7 +303,10 @@ pub fn password(value: &str) -> bool {
     let is_placeholder = PLACEHOLDER_PARTS.iter().any(|part| lower.contains(part))
         || passwords::asks_for_value(value, &lower)
         || (lower.starts_with("your") && is_secret_name(&lower))
-        || matches!(lower.as_str(), "password" | "todo" | "fixme" | "passed" | "failed" | "skipped");
+        || matches!(
+            lower.as_str(),
+            "password" | "todo" | "fixme" | "passed" | "failed" | "skipped" | "enabled" | "disabled"
+        );
     let is_link = lower.starts_with("https://") || lower.starts_with("http://");
     let constant = lower.strip_prefix("0x").and_then(|digits| u32::from_str_radix(digits, 16).ok());
     let is_other = (is_reference && !passwords::is_random(value))
@@ -373,6 +377,7 @@ pub fn password_not_path(value: &str) -> bool {
 pub fn password_not_word(value: &str) -> bool {
     let without_stars = if value.starts_with('*') { value.trim_matches('*') } else { value };
     password(value)
+        && !passwords::is_interpolated(value)
         && without_stars.contains(|sign: char| sign.is_ascii_digit() || "!@#$%^&*_".contains(sign))
 }
 
@@ -382,6 +387,7 @@ pub fn password_not_count(value: &str) -> bool {
         return password(value);
     }
     let is_mixed = value.contains(char::is_alphabetic)
+        && !passwords::is_interpolated(value)
         && value.contains(|sign: char| sign.is_ascii_digit() || "!@#$^".contains(sign));
     value.len() >= 6 && is_mixed && password_not_path(value) && !value.contains(' ') && !value.contains("://")
 }

@@ -102,7 +102,18 @@ impl Surrounded<'_> {
         let has_byte = neighbours.iter().any(|group| matches!(group, [b'0'..=b'9', b'A'..=b'F']));
         let is_binary = self.value.iter().all(|byte| b"01 ".contains(byte));
         (neighbours.len() >= 2 && (has_letters || is_binary))
+            || (width == 4 && self.is_amid_code_points())
             || (width == 2 && (neighbours.len() >= 2 || is_announced || has_byte))
+    }
+
+    /// Returns whether only groups of four hexadecimal digits stand around the value, also in other lines, and several have letters.
+    fn is_amid_code_points(&self) -> bool {
+        let is_group = |word: &&[u8]| matches!(word.len(), 4 | 5) && word.iter().all(u8::is_ascii_hexdigit);
+        let earlier = self.before.trim_ascii_end().rsplit(u8::is_ascii_whitespace).take_while(is_group);
+        let later = self.after.trim_ascii_start().split(u8::is_ascii_whitespace).take_while(is_group);
+        let is_mixed =
+            |word: &&[u8]| word.iter().any(u8::is_ascii_digit) && word.iter().any(u8::is_ascii_alphabetic);
+        earlier.chain(later).filter(is_mixed).nth(1).is_some()
     }
 }
 

@@ -2,7 +2,10 @@
 
 use std::collections::BTreeMap;
 
-use aesp_decode::aliases::aliases_in;
+use aesp_decode::{
+    aliases::aliases_in,
+    expressions::{columns_in, is_concatenation},
+};
 
 use super::{Key, Keys, Role};
 use crate::rule::is_among;
@@ -15,7 +18,22 @@ const ENVELOPE: [&str; 14] = [
     "type", "text", "content", "structuredcontent", "resource", "uri", "mimetype", "blob", "result", "results", "data", "rows", "columns", "fields",
 ];
 
+/// Orders the columns of an expression. The values of the later ones are found by their form too, so the first gives the key.
+fn distinctness(key: &Key<'_>) -> (bool, bool, bool) {
+    let has_form = key.rules.first().is_some_and(|rule| rule.data_type.identifies);
+    (key.rules.is_empty(), key.is_mail(), has_form)
+}
+
 impl Keys {
+    /// Returns the meaning of a key, or of the columns in an expression of SQL.
+    pub(super) fn read_expression(&self, key: &[u8]) -> Key<'_> {
+        let columns = columns_in(key);
+        let fields = columns.iter().map(|column| self.read_name(column.as_bytes())).filter(Key::is_field);
+        let Some(field) = fields.min_by_key(distinctness) else { return self.read_name(key) };
+        let is_open = !field.rules.is_empty() && !field.is_mail() && field.role != Role::Person;
+        Key { is_joined: is_open && str::from_utf8(key).is_ok_and(is_concatenation), ..field }
+    }
+
     /// Returns the sensitive columns that a query gives a name that says less, by that name in lower case.
     #[must_use]
     pub fn aliases_in(&self, query: &str) -> BTreeMap<String, String> {
@@ -23,11 +41,15 @@ impl Keys {
         let mut found = BTreeMap::<String, String>::new();
         for alias in (0..MAX_RENAMINGS).flat_map(|_| &aliases) {
             let name = alias.name.to_lowercase();
-            let column = alias.columns.iter().find_map(|column| {
+            let columns = alias.columns.iter().filter_map(|column| {
                 let own = || self.is_sensitive(column).then(|| (*column).to_owned());
                 found.get(&column.to_lowercase()).cloned().or_else(own)
             });
-            if let Some(column) = column {
+            if let Some(column) =
+                columns.min_by_key(|column| distinctness(&self.read_expression(column.as_bytes())))
+            {
+                let is_bare = !is_concatenation(&column);
+                let column = if alias.is_joined && is_bare { format!("\"{column}\"||''") } else { column };
                 found.entry(name).or_insert(column);
             }
         }
@@ -51,7 +73,7 @@ impl Keys {
         let alias = self.read(alias.as_bytes());
         let Some(rule) = column.rules.first() else { return false };
         let has_type = alias.rules.first().is_some_and(|own| own.data_type == rule.data_type);
-        !has_type || alias.role == Role::Person
+        !has_type || alias.role == Role::Person || column.is_joined
     }
 
     /// Returns the keys for the answer to a query, with what [`Keys::aliases_in`] has found in it.
@@ -83,7 +105,7 @@ impl Keys {
             return None;
         }
         let column = self.aliases.get(&key.to_lowercase())?;
-        let column = self.read_name(column.as_bytes());
+        let column = self.read_expression(column.as_bytes());
         let is_third_party = column.is_third_party || self.read_name(key.as_bytes()).is_third_party;
         Some(Key { is_third_party, ..column })
     }

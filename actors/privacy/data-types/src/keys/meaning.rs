@@ -82,6 +82,8 @@ pub struct Key<'d> {
     pub is_plural: bool,
     /// It names a thing that may consist of people.
     pub is_group: bool,
+    /// A query has joined its column to others or to strings, so its value may be anywhere in the text.
+    pub is_joined: bool,
 }
 
 impl Key<'_> {

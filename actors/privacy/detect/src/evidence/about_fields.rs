@@ -56,7 +56,7 @@ impl<'d> Evidence<'d> {
         {
             return key;
         }
-        if is_own_password(key, name, leaf) {
+        if key.is_joined || is_own_password(key, name, leaf) {
             return key;
         }
         let is_code = match leaf.written.map(|written| written.form) {

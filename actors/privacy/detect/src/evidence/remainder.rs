@@ -75,7 +75,8 @@ impl<'d> Evidence<'d> {
         let is_open = (key.is_certain || key.role == Role::Person)
             && is_short_value
             && !self.scratch.iter().any(is_whole);
-        (is_open && !rule.data_type.is_secret()).then_some(rule)
+        let is_open_join = key.is_joined && !self.scratch.iter().any(is_whole);
+        ((is_open && !rule.data_type.is_secret()) || is_open_join).then_some(rule)
     }
 
     /// Judges each part of a value that neither `scratch` nor the other hits cover.
@@ -94,6 +95,9 @@ impl<'d> Evidence<'d> {
             && let Some(whole) = whole_number(key, text, &hits)
         {
             return self.scratch.push(whole);
+        }
+        if key.is_joined {
+            return self.joined_remainder(scope, rule, leaf, &hits);
         }
         let is_own = |hit: &Hit<'_>| *hit.data_type == rule.data_type;
         let is_person = rule.row.name == "PERSON";
@@ -140,6 +144,20 @@ impl<'d> Evidence<'d> {
         for (part, is_sure) in values {
             let hit = Hit::new(part.start, part.end, &rule.data_type, BY_KEY - 0.05, Basis::Surroundings);
             if is_sure {
+                self.scratch.push(hit.by(rule_names::KEY));
+            } else {
+                self.doubt(scope, Hit { confidence: ODD, ..hit }, Kind::Unusual, leaf);
+            }
+        }
+    }
+
+    /// Adds all that the hits leave of a value that a query has joined. Nothing shows where its columns end.
+    fn joined_remainder(&mut self, scope: &Scope<'d>, rule: &'d Rule, leaf: &Leaf<'_>, hits: &[Hit<'d>]) {
+        let parts = gaps(leaf.text, hits).into_iter().map(|gap| trimmed(leaf.text, gap));
+        for part in parts.filter(|part| unusual::may_hold(rule, &leaf.text[part.clone()])) {
+            let value = &leaf.text[part.clone()];
+            let hit = Hit::new(part.start, part.end, &rule.data_type, BY_KEY - 0.05, Basis::Surroundings);
+            if rule.row.shape.is_empty() && (rule.row.check)(value) {
                 self.scratch.push(hit.by(rule_names::KEY));
             } else {
                 self.doubt(scope, Hit { confidence: ODD, ..hit }, Kind::Unusual, leaf);

@@ -5,7 +5,7 @@ use std::sync::Arc;
 use aesp_data_types::{
     keys::{Key, Role, Stem},
     rule::{Rule, is_among},
-    unusual::is_literal,
+    unusual::{is_literal, may_hold},
 };
 use aesp_decode::{classes::Classes, decorations, json::Leaf, words::without_zero_fraction};
 use aesp_records::Form;
@@ -164,6 +164,9 @@ impl<'d> Evidence<'d> {
                     scope.shows |= PERSONAL;
                 }
                 self.weak(scope, rule, leaf)
+            }
+            (None, Some(rule)) if key.is_joined && may_hold(rule, leaf.text) => {
+                self.unusual(scope, key, rule, leaf)
             }
             (None, Some(rule)) if rule.data_type.is_secret() && is_word_under_pass(name(), leaf) => {
                 self.doubt_whole(scope, rule, Kind::Password, leaf)

@@ -12,6 +12,12 @@ const DETAILS: [&str; 19] = [
     "passport", "wallet", "location", "credential", "contactpoint", "birth",
 ];
 
+#[rustfmt::skip]
+const ACTORS: [&str; 20] = [
+    "author", "user", "username", "user_id", "userid", "login", "actor", "by", "who", "editor", "operator", "agent", "admin", "staff", "employee",
+    "commenter", "writer", "modifier", "principal", "rep",
+];
+
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Relation {
     None,
@@ -23,6 +29,8 @@ pub(crate) enum Relation {
     People,
     /// `manager`, `owner_email`
     ThirdParty,
+    /// Somebody who made the record, and whom it may not be about: `author`, `user`.
+    Actor,
 }
 
 impl Relation {
@@ -39,6 +47,14 @@ impl Relation {
             Self::People
         } else {
             Self::Person
+        }
+    }
+
+    /// Returns the relation of a member with one value, if it needs a part of its own.
+    pub(crate) fn of_value(self, name: &str) -> Option<Self> {
+        match self {
+            Self::ThirdParty => Some(self),
+            _ => is_among(&ACTORS, name).then_some(Self::Actor),
         }
     }
 

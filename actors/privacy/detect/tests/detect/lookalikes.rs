@@ -104,3 +104,21 @@ fn a_private_key_in_base64_is_a_credential() {
     let certificate = BASE64.encode(pem.replace("RSA PRIVATE KEY", "CERTIFICATE").as_bytes());
     check_texts(&[&certificate, &drawn("if line == \"-----BEGIN {}PRIVATE KEY-----\" { read() }")]);
 }
+
+#[test]
+fn messages_and_switches_are_no_passwords() {
+    check_texts(&[
+        "/* All the commands identified by \"code\" are jumps */\nstruct x { int a; };\n",
+        "die(\"Cannot open $file (pwd is $cwd)\\n\");",
+        "password: \"@db.password@\"\nother_password: enabled\n",
+        "create user app identified by '«PASSWORD sunshine»';",
+    ]);
+}
+
+#[test]
+fn a_table_of_code_points_has_no_cards() {
+    check_texts(&[
+        "9EBE 9ECE 58A8 9F52\n5112 5118 5114 5110 5115 5180 51AA 51DD",
+        "1A2B\n«CREDIT_CARD 5112 5118 5114 5110»\n",
+    ]);
+}

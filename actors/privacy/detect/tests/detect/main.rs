@@ -15,6 +15,7 @@ mod columns;
 mod contacts;
 mod covered;
 mod cuts;
+mod damaged_rows;
 mod dates;
 mod declarations;
 mod decorated;

@@ -25,8 +25,6 @@ fn an_alias_is_found_however_it_is_written() {
         "upper(trim(last_name)) AS who",
         "CAST(last_name AS text) AS who",
         "last_name::text AS who",
-        "last_name || ', ' || first_name AS who",
-        "last_name + ' ' + first_name AS who",
         "group_concat(last_name, ', ') who",
         "json_group_object(id, last_name) who",
         "max(last_name) FILTER (WHERE fax IS NULL) who",
@@ -123,4 +121,24 @@ fn each_item_of_a_printed_list_is_a_finding() {
 fn a_count_that_is_named_after_its_column_is_a_count() {
     assert_eq!(aliases("SELECT count(zip) AS zip, count(*) n FROM c"), ["zip=count_zip"]);
     assert_eq!(aliases("SELECT count(*) zip FROM c UNION SELECT zip FROM c"), [""; 0]);
+}
+
+#[test]
+fn a_joined_column_is_masked_wherever_it_stands_in_its_value() {
+    for (expression, value) in [
+        ("last_name + ' ' + first_name", "«PERSON Trew Ann»"),
+        ("email || ',' || last_name", "«EMAIL_ADDRESS at@example.org»,«PERSON Trew»"),
+        ("concat(email, ', ', address)", "«EMAIL_ADDRESS at@example.org»«LOCATION , Rose Cottage»"),
+        ("'Call ' || phone", "Call «PHONE_NUMBER 030 901820»"),
+        ("'Write to ' || email", "Write to «EMAIL_ADDRESS at@example.org»"),
+        (
+            "'Dear ' || first_name || ', thank you for your order. It ships today.'",
+            "«PERSON Dear Ann, thank you for your order. It ships today.»",
+        ),
+    ] {
+        let builtin = Detector::builtin();
+        let detector = builtin.with_aliases(&builtin.aliases_in(&format!("SELECT {expression} m FROM c")));
+        let cases = [format!(r#"[{{"m":"{value}"}}]"#), format!(r#""[{{'m': '{value}'}}]""#)];
+        check_marked(&[&cases[0], &cases[1]], |json| mask_with(&detector, json, &Hints::default()));
+    }
 }

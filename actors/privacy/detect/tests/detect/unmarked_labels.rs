@@ -26,3 +26,12 @@ fn menus_headings_and_hints_have_no_values() {
         "<div class=label>Last name</div><div class=value></div><div>Orders</div>",
     ]);
 }
+
+#[test]
+fn a_dash_may_follow_a_label() {
+    check_texts(&[
+        "Surname - «PERSON Polglase»\nPassword - «PASSWORD Wombat77x»\n",
+        "- **Surname** – «PERSON Hocking»\n- **Address** — «LOCATION 12 Fore St, Truro»\n",
+        "- **Name** – The name of the thing\n- **Address** – Billing Address\nPassword - Reset\nFirst Name - Last Name\nSurname - Required\n",
+    ]);
+}

@@ -10,6 +10,8 @@ use crate::lines::line_end;
 const MAX_NAME_BYTES: usize = 128;
 /// How long an expression in braces is at most.
 const MAX_EXPRESSION_BYTES: usize = 2_048;
+/// How far after a stray `<script>` or `<!--` the end of its element is sought.
+const MAX_MENTION_BYTES: usize = 256;
 /// The hexadecimal digits that end a token of the Host.
 const HOST_TOKEN_DIGITS: usize = 16;
 
@@ -87,6 +89,14 @@ impl<'t> Tokens<'t> {
         }
     }
 
+    /// Returns whether the last opener only stands amid an element's words, whose end tag follows before its closer does.
+    pub(super) fn is_mention(&self, closer: &str) -> bool {
+        let near = &self.text[self.at..self.text.floor_char_boundary(self.at + MAX_MENTION_BYTES)];
+        let Some(end) = near.find(['<', '\n', '"', '\'', '=', '{']) else { return false };
+        let line = near.lines().next().unwrap_or_default();
+        near[end..].starts_with("</") && !line.to_ascii_lowercase().contains(&closer.to_ascii_lowercase())
+    }
+
     /// Returns the content of the script or style sheet whose start tag was the last token.
     pub(super) fn raw_content(&mut self, name: &str) -> Range<usize> {
         let rest = self.rest();
@@ -107,8 +117,15 @@ impl<'t> Tokens<'t> {
 
     fn token(&mut self, start: usize) -> Option<Token<'t>> {
         let markup = if self.take("!--") {
+            // A row that is commented out still has its headings.
+            if self.is_mention("-->") || self.rest().trim_ascii_start().starts_with(b"<tr") {
+                return None;
+            }
             Markup::Comment { content: self.take_through("-->") }
         } else if self.take("![CDATA[") {
+            if self.is_mention("]]>") {
+                return None;
+            }
             Markup::Cdata { content: self.take_through("]]>") }
         } else if self.take("/") {
             self.end_tag()?

@@ -202,6 +202,12 @@ impl<'t, 'r> Reader<'t, 'r> {
                 }
                 [b' ' | b'\t' | b'\r' | b'\n', ..] => self.at += 1,
                 [b'\\', b'n' | b'r' | b't', ..] => self.at += 2,
+                // A row that is commented out still has its headings.
+                [b'/', b'/', ..] | [b'#', b' ', ..]
+                    if frame.opener == b'[' && self.begins_row(self.at + 2) =>
+                {
+                    self.at += 2
+                }
                 [b'/', b'/', ..] | [b'#', b' ', ..] => self.skip_to(line_end(self.bytes, self.at)),
                 [b'/', b'*', ..] => {
                     let length = memchr::memmem::find(&self.bytes[self.at..], b"*/");
@@ -210,6 +216,10 @@ impl<'t, 'r> Reader<'t, 'r> {
                 _ => return true,
             }
         }
+    }
+
+    fn begins_row(&self, at: usize) -> bool {
+        matches!(self.bytes[after_spaces(self.bytes, at)..], [b'[' | b'(', b'"' | b'\'' | b'0'..=b'9', ..])
     }
 
     /// Returns whether a `]` ends a row that has lost its `[`. If it ended an object's list, a key would follow, and not another row.

@@ -1,6 +1,6 @@
 //! Keys without a sign: the options of commands, SQL's passwords, and the lines of `.netrc`.
 
-use aesp_record_model::Input;
+use aesp_record_model::{Input, words::is_among};
 
 use super::{
     heads::{Head, Sign},
@@ -184,8 +184,13 @@ pub(super) fn quoted_sql_password(input: Input<'_, '_>, quote: usize) -> Option<
     if !markup::ends_with(words, " by") {
         return None;
     }
-    let mut clause = markup::before(input.text, 0, quote, 2 * NAME_BYTES).split_whitespace();
-    clause.any(|word| word.eq_ignore_ascii_case("identified")).then(|| password(quote - "by ".len(), quote))
+    let statement = markup::before(input.text, 0, quote, COMMAND_BYTES);
+    let has = |words: &[&str]| {
+        statement.split(|sign: char| !sign.is_alphabetic()).any(|word| is_among(words, word))
+    };
+    // A sentence has these words too.
+    let is_sql = words.ends_with(" BY") || has(&["create", "alter", "grant", "connect"]);
+    (is_sql && has(&["identified"])).then(|| password(quote - "by ".len(), quote))
 }
 
 /// Reads Oracle's `IDENTIFIED BY x` at the `Y`.
@@ -228,7 +233,7 @@ pub(super) fn directive<'t>(input: Input<'t, '_>) -> Option<Head<'t>> {
         let value = &rest[at + " password ".len()..];
         return (is_netrc && is_argument(value)).then(|| password(offset(&rest[at + 1..]), offset(value)));
     }
-    if aesp_record_model::words::is_among(&["create", "alter", "grant"], word) {
+    if is_among(&["create", "alter", "grant"], word) {
         // In capitals, the clause is found at its `Y`.
         let clause = " identified by ";
         let statement = rest.lines().next()?;

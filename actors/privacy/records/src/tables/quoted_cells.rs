@@ -17,7 +17,9 @@ pub(super) fn read(input: Input<'_, '_>, records: &mut Records<'_>) {
         let start = at + skipped + 1;
         let end = start + crate::escaped_json::cell_length(&text[start..]);
         // JSON is read with its doubled quotes.
-        let is_hidden = text[start..end].contains(['"', '\n']) && !text[start..].starts_with(['{', '[']);
+        let has_lines = end < text.len() && text[start..end].contains('\n');
+        let is_hidden =
+            (has_lines || text[start..end].contains('"')) && !text[start..].starts_with(['{', '[']);
         if is_hidden && text[..start - 1].ends_with([delimiter, '\n']) {
             records.open(None, Container::Record, start);
             records.value(Value {

@@ -160,17 +160,14 @@ impl<'d> Evidence<'d> {
             _ => self.fields.push(Field::member(owner.path.unwrap_or_else(|| Path::of(name)), span.clone())),
         }
         let is_list = scope.holds == Holds::Items;
-        let relation = if is_entry {
+        let mut relation = if is_entry {
             Relation::None
         } else {
             Relation::of(&self.detector.keys, scope.key, name, is_list)
         };
-        if member.shape == Shape::Scalar
-            && scope.position.is_none()
-            && relation != Relation::ThirdParty
-            && !is_list
-        {
-            return;
+        if member.shape == Shape::Scalar && scope.position.is_none() && !is_list {
+            let Some(of_value) = relation.of_value(name) else { return };
+            relation = of_value;
         }
         let mut position = if scope.is_wrapper() { None } else { scope.position };
         if scope.holds == Holds::Members && scope.position.is_none() && !scope.is_wrapper() {

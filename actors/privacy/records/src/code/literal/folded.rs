@@ -40,7 +40,14 @@ pub(super) fn whole_string(bytes: &[u8], first: &Quoted) -> Option<Quoted> {
             run_end(bytes, end, |byte| b"\r\n".contains(&byte)).checked_sub(1).filter(|at| *at >= end)?;
         let next = after_spaces(bytes, last_break + 1);
         let is_closer = matches!(bytes[next..], [sign, b',' | b'}' | b']', ..] if sign == quote);
-        let start = if is_closer { next } else { continuation(bytes, last_break)? };
+        // A program that escapes nothing doesn't indent the rest either.
+        let is_raw =
+            || quote == b'"' && !matches!(bytes.get(next), Some(b'[' | b'{' | b']' | b'}' | b'"') | None);
+        let start = if is_closer {
+            next
+        } else {
+            continuation(bytes, last_break).or_else(|| is_raw().then_some(next))?
+        };
         end = run_end(bytes, start, |byte| byte != quote && !b"\r\n".contains(&byte));
     }
     let whole = Quoted { inside: first.inside.start..end, end: end + 1, escapes: Escapes::Backslash };

@@ -27,6 +27,9 @@ pub(super) fn quoted(bytes: &[u8], at: usize) -> Option<Quoted> {
     match bytes[at..] {
         [b'b' | b'u' | b'r' | b'@', quote @ (b'"' | b'\''), ..] => Some(escaped(bytes, at + 2, quote, 0)),
         _ if let Some(string) = triple_quoted(bytes, at) => Some(string),
+        [b'"', b'"', next, ..] if is_word_byte(next) && is_stray(bytes, at + 1) => {
+            Some(escaped(bytes, at + 1, b'"', 0))
+        }
         // JSON in a cell of a CSV file.
         [b'"', b'"', next, ..] if is_word_byte(next) || b"\"+(@$#".contains(&next) => {
             Some(delimited(bytes, at, b"\"\"", Escapes::Doubled(b'"')))

@@ -34,7 +34,9 @@ proptest! {
         for event in records.events() {
             if let Event::Value(value) = event {
                 prop_assert!(text.get(value.span.clone()).is_some());
-                prop_assert!(ranges.iter().any(|range| range.start <= value.span.start && value.span.end <= range.end));
+                let is_in_table = ranges.iter().any(|range| range.start <= value.span.start && value.span.end <= range.end);
+                // A quoted cell of a file without a known heading is read on its own, and has no key.
+                prop_assert!(is_in_table || value.key.is_none());
             }
         }
     }

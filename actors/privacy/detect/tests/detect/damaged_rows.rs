@@ -1,0 +1,31 @@
+//! The rows after a damaged cell, and those that are commented out, keep their headings.
+
+use crate::marked::check_texts;
+
+#[test]
+fn rows_of_json_survive_a_damaged_cell() {
+    check_texts(&[
+        "{\"columns\":[\"last_name\",\"note\"],\"rows\":[[\"«PERSON Polglase»\",\"a\nb\"],[\"«PERSON Nance»\",\"ok\"]]}",
+        "{\"columns\":[\"last_name\",\"note\"],\"rows\":[[\"«PERSON Polglase»\",\"a\r\n\r\nb, c\nd\"],[\"«PERSON Nance»\",\"ok\"]]}",
+        "{\"columns\":[\"last_name\",\"note\"],\"rows\":[[\"«PERSON Polglase»\",\"\"urgent\"],[\"«PERSON Nance»\",\"ok\"]]}",
+        "{\"columns\":[\"last_name\",\"note\"],\"rows\":[[\"«PERSON Polglase»\",\"the 27\" screen\"],[\"«PERSON Nance»\",\"ok\"]]}",
+    ]);
+}
+
+#[test]
+fn rows_of_html_survive_an_opener_in_a_cell() {
+    check_texts(&[
+        "<table>\n<tr><th>last_name</th><th>note</th></tr>\n<tr><td>«PERSON Polglase»</td><td>uses <script> tags</td></tr>\n<tr><td>«PERSON Nance»</td><td>ok</td></tr>\n</table>\n<script>f()</script><!-- end -->",
+        "<table>\n<tr><th>last_name</th><th>note</th></tr>\n<tr><td>«PERSON Polglase»</td><td>uses <style> tags</td></tr>\n<tr><td>«PERSON Nance»</td><td>ok</td></tr>\n</table>\n<script>f()</script><!-- end -->",
+        "<table>\n<tr><th>last_name</th><th>note</th></tr>\n<tr><td>«PERSON Polglase»</td><td>uses <!-- tags</td></tr>\n<tr><td>«PERSON Nance»</td><td>ok</td></tr>\n</table>\n<script>f()</script><!-- end -->",
+        "<table>\n<tr><th>last_name</th><th>note</th></tr>\n<tr><td>«PERSON Polglase»</td><td>uses <![CDATA[ tags</td></tr>\n<tr><td>«PERSON Nance»</td><td>ok</td></tr>\n</table>\n<script>f()</script><!-- end -->",
+    ]);
+}
+
+#[test]
+fn a_row_in_a_comment_is_read() {
+    check_texts(&[
+        "{\"columns\":[\"last_name\",\"note\"],\"rows\":[\n[\"«PERSON Polglase»\",\"a\"],\n// [\"«PERSON Nance»\",\"b\"],\n[\"«PERSON Hocking»\",\"c\"]\n]}",
+        "<table>\n<tr><th>last_name</th></tr>\n<!-- <tr><td>«PERSON Nance»</td></tr> -->\n<tr><td>«PERSON Hocking»</td></tr>\n</table>",
+    ]);
+}
