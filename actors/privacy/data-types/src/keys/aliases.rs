@@ -29,9 +29,13 @@ impl Keys {
     pub(super) fn read_expression(&self, key: &[u8]) -> Key<'_> {
         let columns = columns_in(key);
         let fields = columns.iter().map(|column| self.read_name(column.as_bytes())).filter(Key::is_field);
+        let has_several = fields.clone().filter(|field| !field.rules.is_empty()).nth(1).is_some();
         let Some(field) = fields.min_by_key(distinctness) else { return self.read_name(key) };
         let is_open = !field.rules.is_empty() && !field.is_mail() && field.role != Role::Person;
-        Key { is_joined: is_open && str::from_utf8(key).is_ok_and(is_concatenation), ..field }
+        Key {
+            is_joined: is_open && (has_several || str::from_utf8(key).is_ok_and(is_concatenation)),
+            ..field
+        }
     }
 
     /// Returns the sensitive columns that a query gives a name that says less, by that name in lower case.
@@ -45,11 +49,12 @@ impl Keys {
                 let own = || self.is_sensitive(column).then(|| (*column).to_owned());
                 found.get(&column.to_lowercase()).cloned().or_else(own)
             });
+            let is_joined = alias.is_joined || columns.clone().nth(1).is_some();
             if let Some(column) =
                 columns.min_by_key(|column| distinctness(&self.read_expression(column.as_bytes())))
             {
                 let is_bare = !is_concatenation(&column);
-                let column = if alias.is_joined && is_bare { format!("\"{column}\"||''") } else { column };
+                let column = if is_joined && is_bare { format!("\"{column}\"||''") } else { column };
                 found.entry(name).or_insert(column);
             }
         }

@@ -82,7 +82,7 @@ pub struct Key<'d> {
     pub is_plural: bool,
     /// It names a thing that may consist of people.
     pub is_group: bool,
-    /// A query has joined its column to others or to strings, so its value may be anywhere in the text.
+    /// A query has combined its column with others or with strings, so the value's form says nothing.
     pub is_joined: bool,
 }
 

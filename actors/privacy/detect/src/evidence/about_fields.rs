@@ -56,7 +56,7 @@ impl<'d> Evidence<'d> {
         {
             return key;
         }
-        if key.is_joined || is_own_password(key, name, leaf) {
+        if (key.is_joined && !builds_object(name)) || is_own_password(key, name, leaf) {
             return key;
         }
         let is_code = match leaf.written.map(|written| written.form) {

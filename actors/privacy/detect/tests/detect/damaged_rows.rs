@@ -29,3 +29,19 @@ fn a_row_in_a_comment_is_read() {
         "<table>\n<tr><th>last_name</th></tr>\n<!-- <tr><td>«PERSON Nance»</td></tr> -->\n<tr><td>«PERSON Hocking»</td></tr>\n</table>",
     ]);
 }
+
+#[test]
+fn rows_of_json_survive_a_lost_quote() {
+    check_texts(&[
+        "{\"columns\":[\"last_name\",\"note\"],\"rows\":[[\"«PERSON Polglase»\",\"C:\\\"],[\"«PERSON Nance»\",\"ok\"]]}",
+        "{\"columns\":[\"last_name\",\"note\"],\"rows\":[[\"«PERSON Polglase»\",\"a], [\"«PERSON Nance»\",\"ok\"]]}",
+        "{\"columns\":[\"note\",\"last_name\"],\"rows\":[[\"a,\"«PERSON Polglase»\"],[\"b\",\"«PERSON Nance»\"]]}",
+    ]);
+}
+
+#[test]
+fn a_table_that_a_cell_only_mentions_takes_no_rows() {
+    check_texts(&[
+        "<table><tr><th>last_name</th><th>n</th></tr><tr><td>«PERSON Polglase»</td><td>a <table> tag</td></tr><tr><td>«PERSON Nance»</td><td>b</td></tr></table>",
+    ]);
+}

@@ -129,6 +129,7 @@ fn a_joined_column_is_masked_wherever_it_stands_in_its_value() {
         ("last_name + ' ' + first_name", "«PERSON Trew Ann»"),
         ("email || ',' || last_name", "«EMAIL_ADDRESS at@example.org»,«PERSON Trew»"),
         ("concat(email, ', ', address)", "«EMAIL_ADDRESS at@example.org»«LOCATION , Rose Cottage»"),
+        ("coalesce(phone, last_name)", "«PERSON 030901820»"),
         ("'Call ' || phone", "Call «PHONE_NUMBER 030 901820»"),
         ("'Write to ' || email", "Write to «EMAIL_ADDRESS at@example.org»"),
         (

@@ -93,7 +93,8 @@ impl<'t> Tokens<'t> {
     pub(super) fn is_mention(&self, closer: &str) -> bool {
         let near = &self.text[self.at..self.text.floor_char_boundary(self.at + MAX_MENTION_BYTES)];
         let Some(end) = near.find(['<', '\n', '"', '\'', '=', '{']) else { return false };
-        let line = near.lines().next().unwrap_or_default();
+        let ends_cell = near[end..].starts_with("</td>");
+        let line = if ends_cell { &near[..end] } else { near.lines().next().unwrap_or_default() };
         near[end..].starts_with("</") && !line.to_ascii_lowercase().contains(&closer.to_ascii_lowercase())
     }
 

@@ -79,7 +79,8 @@ impl<'t> Tree<'t> {
             text_start = span.end;
             match markup {
                 Markup::Start { name, attributes, is_empty } => {
-                    let is_stray = Kind::of(name) == Kind::Raw && tokens.is_mention(&format!("</{name}"));
+                    let is_stray = matches!(Kind::of(name), Kind::Raw | Kind::Table)
+                        && tokens.is_mention(&format!("</{name}"));
                     let is_empty = is_empty || is_stray;
                     let kind = builder.start(name, span, attributes, is_empty);
                     if kind == Kind::Raw && !is_empty {

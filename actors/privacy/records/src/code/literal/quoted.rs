@@ -97,10 +97,22 @@ fn escaped(bytes: &[u8], start: usize, quote: u8, backslashes: usize) -> Quoted 
             // `'O'Neil'` from a careless `toString`, and SQL's `'O''Neil'`.
             [b'\'', next, ..] if next.is_ascii_alphabetic() => at += 1,
             [b'\'', b'\'', next, ..] if next.is_ascii_alphabetic() => at += 2,
+            _ if let Some(end) = lost_closer(bytes, start, at) => return until(end, end),
             _ if is_stray(bytes, at) => at += 1,
             _ => return until(at - backslashes, at + 1),
         }
     }
+}
+
+/// Returns where a string has lost its closing quote, if the quote at an offset rather opens the next item: `"a],["Byron"`.
+fn lost_closer(bytes: &[u8], start: usize, quote: usize) -> Option<usize> {
+    if !bytes.get(quote + 1).is_some_and(|next| is_word_byte(*next)) {
+        return None;
+    }
+    let separators = ["],[", "], [", "},{", "}, {", ","];
+    let separator =
+        separators.iter().find(|separator| bytes[start..quote].ends_with(separator.as_bytes()))?;
+    Some(quote - separator.len())
 }
 
 /// Returns whether only words stand between a quote and another that ends the item: `"the 27" screen",`.
