@@ -69,7 +69,7 @@ const LEFT_OUT_OF_ACCOUNT: [(&str, &str); 7] = [
     ),
     (
         "the arguments, results and tokens of its calls",
-        "they are about other people; its events record each call",
+        "they are about other people; its events record each call, and needs_review has the captured content in which no data subject was found",
     ),
     ("the content of its requests for approval", "it may be about other people; see aesp approval show"),
     ("sums of costs, and budgets", "they are derived from the charges in its events; see aesp cost report"),

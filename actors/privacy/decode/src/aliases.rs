@@ -1,9 +1,12 @@
 //! Finds the names that a query of SQL gives to its columns: `SELECT c.last_name AS who`.
 
+mod attributes;
+
 use std::{mem::take, ops::Range};
 
 use aesp_records::is_among;
 
+use self::attributes::PickedKeys;
 use crate::expressions::{MAX_BYTES, is_concatenation, is_in_name, shown_columns};
 
 /// The words after which a list of columns begins, and those before which it ends.
@@ -79,19 +82,21 @@ impl Item {
     }
 
     /// Returns its name in the result, and the columns that it shows.
-    fn column(self, query: &str) -> Alias<'_> {
+    fn column<'q>(self, query: &'q str, keys: &PickedKeys<'q>) -> Alias<'q> {
         let whole = &query[self.expression.start..self.last.end];
         if whole.len() > MAX_BYTES {
             return Alias::default();
         }
-        let expression = &query[self.expression];
-        let name = query[self.last].trim_matches(['\'', '"', '`', '[', ']']);
+        let expression = &query[self.expression.clone()];
+        let name = query[self.last.clone()].trim_matches(['\'', '"', '`', '[', ']']);
         let has_name = name.starts_with(is_in_name);
         let is_renamed =
             has_name && expression.ends_with(|last: char| is_in_name(last) || ")'\"`]".contains(last));
         let is_column = has_name && (expression.is_empty() || expression.ends_with('.'));
         let results = results(without_window(selected(if is_renamed { expression } else { whole })));
-        let columns = results.into_iter().flat_map(shown_columns).collect();
+        let source = self.expression.start..if is_renamed { self.expression.end } else { self.last.end };
+        let columns =
+            results.into_iter().flat_map(shown_columns).chain(keys.shown_by(query, source)).collect();
         let is_count =
             expression.split_once('(').is_some_and(|(function, _)| is_among(&["count", "sum"], function));
         let name = if is_renamed || is_column { name } else { "" };
@@ -111,8 +116,8 @@ struct Query<'q> {
 }
 
 impl<'q> Query<'q> {
-    fn end_item(&mut self, query: &'q str) -> Option<Alias<'q>> {
-        let alias = self.item.take()?.column(query);
+    fn end_item(&mut self, query: &'q str, keys: &PickedKeys<'q>) -> Option<Alias<'q>> {
+        let alias = self.item.take()?.column(query, keys);
         if !self.is_union {
             self.names.truncate(self.position);
             self.names.push(alias.name);
@@ -219,6 +224,7 @@ fn results(expression: &str) -> Vec<&str> {
 /// Returns the named columns of a query and its subqueries. Any other text has none. Time is linear.
 #[must_use]
 pub fn aliases_in(query: &str) -> Vec<Alias<'_>> {
+    let keys = PickedKeys::of(query);
     let mut aliases = Vec::new();
     let mut open = Query::default();
     let mut outer = Vec::new();
@@ -227,7 +233,7 @@ pub fn aliases_in(query: &str) -> Vec<Alias<'_>> {
         let begins_list = is_among(&OPENERS, word);
         let begins_item = begins_list || (word == "," && open.item.is_some());
         if begins_item || matches!(word, ")" | ";") || is_among(&CLOSERS, word) {
-            aliases.extend(open.end_item(query));
+            aliases.extend(open.end_item(query, &keys));
         }
         if word == ")" {
             open = outer.pop().unwrap_or_default();
@@ -245,7 +251,7 @@ pub fn aliases_in(query: &str) -> Vec<Alias<'_>> {
             _ => open.is_union |= word.eq_ignore_ascii_case("union"),
         }
     }
-    aliases.extend(open.end_item(query));
+    aliases.extend(open.end_item(query, &keys));
     aliases.extend(members_in(query));
     aliases
 }

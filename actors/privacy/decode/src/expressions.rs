@@ -27,7 +27,14 @@ pub fn columns_in(heading: &[u8]) -> Vec<&str> {
 
 /// Returns the names whose values an expression of a query shows. A condition or a calculation shows none.
 pub(crate) fn shown_columns(expression: &str) -> Vec<&str> {
-    let code = || expression.split(['\'', '"', '`']).step_by(2);
+    let code = || {
+        expression
+            .split(['\'', '"', '`'])
+            .step_by(2)
+            .flat_map(|code| code.split("->>"))
+            .flat_map(|code| code.split("#>>"))
+            .flat_map(|code| code.split("->"))
+    };
     let is_in_path = |sign: char| is_in_name(sign) || sign == '.';
     let is_column = code().all(|code| code.chars().all(is_in_path));
     let is_joined = code().any(|code| code.contains("||") || code.contains('+')) && expression.contains('\'');
@@ -35,7 +42,11 @@ pub(crate) fn shown_columns(expression: &str) -> Vec<&str> {
         code.contains(['=', '<', '>', '-', '*', '/'])
             || code.split(|sign| !is_in_name(sign)).any(|word| is_among(&CONDITIONS, word))
     });
-    if let Some((_, name)) = expression.strip_suffix(']').and_then(|rest| rest.rsplit_once('[')) {
+    if !is_condition && json_members(expression).next().is_some() {
+        let columns = names(expression);
+        // What measures a member shows nothing of it.
+        if columns.is_empty() { columns } else { json_members(expression).chain(columns).collect() }
+    } else if let Some((_, name)) = expression.strip_suffix(']').and_then(|rest| rest.rsplit_once('[')) {
         vec![name]
     } else if !is_condition
         && (is_column || is_joined || expression.contains("||") || is_expression(expression))
@@ -44,6 +55,15 @@ pub(crate) fn shown_columns(expression: &str) -> Vec<&str> {
     } else {
         Vec::new()
     }
+}
+
+/// Returns the members that an expression takes out of JSON: `meta->>'dob'`, `json_extract(meta, '$.person.dob')`.
+fn json_members(expression: &str) -> impl Iterator<Item = &str> {
+    let pieces = expression.split('\'');
+    let strings = pieces.clone().zip(pieces.skip(1)).step_by(2);
+    let paths =
+        strings.filter(|(before, string)| before.trim_end().ends_with('>') || string.starts_with("$."));
+    paths.filter_map(|(_, path)| path.trim_end_matches(['}', '"']).rsplit(['.', ',', '{', '"']).next())
 }
 
 /// Returns whether an expression joins its columns to each other or to strings.

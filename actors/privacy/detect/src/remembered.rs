@@ -206,6 +206,11 @@ impl Remembered {
             respelled.extend(values.iter().filter_map(|value| postal::with_attached_number(value)));
         }
         if finding.data_type.name == PERSON {
+            // Longer words are found with other accents anyway.
+            let short = values.iter().filter(|value| value.chars().count() < ANY_CASE_LETTERS);
+            respelled.extend(
+                short.filter_map(|word| names::without_accents(word)).filter(|word| is_distinctive(word)),
+            );
             let is_in_capitals = |value: &&&str| !value.contains(' ') && !value.contains(char::is_lowercase);
             respelled.extend(values.iter().filter(is_in_capitals).map(|word| names::in_other_case(word)));
         }

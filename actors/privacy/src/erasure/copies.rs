@@ -106,6 +106,11 @@ impl Values {
         }
     }
 
+    /// Returns whether a value is one of the subject's names, or a word of one.
+    fn has_name(&self, value: &str) -> bool {
+        self.names.iter().any(|name| name == value || name.split(' ').any(|word| word == value))
+    }
+
     /// Returns whether a token's value joins one of the subject's with others.
     pub(super) fn are_joined_in(&self, token: &OpenToken) -> bool {
         joined::items(token).into_iter().any(|item| self.items.contains(&unspelled(item)))
@@ -168,7 +173,10 @@ impl<'a> Copies<'a> {
     pub(super) fn add(&mut self, token: OpenToken) {
         let value = unspelled(&token.value);
         if token.sealers.contains(&self.holds.subject) {
-            let is_linked = token.ownership.link_to(self.holds.subject) != Link::None;
+            // Another's record may only mention her name.
+            let is_linked = token.ownership.link_to(self.holds.subject) != Link::None
+                || self.values.has_name(&token.value)
+                || self.values.are_joined_in(&token);
             if is_linked && self.holds.hold_on(&token.sealers).is_some() {
                 self.leave(token.data_type, Reason::LegalHold, value);
             }

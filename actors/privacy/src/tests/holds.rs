@@ -111,3 +111,16 @@ async fn a_hold_on_the_national_form_of_her_number_blocks_her_erasure() {
     assert_eq!(refusal.code(), ErrorCode::RetentionPolicyViolation);
     assert!(Holds::check(&fixture.store, TENANT, fixture.subject(BOB).await).await.is_ok());
 }
+
+#[tokio::test]
+async fn her_name_in_a_held_persons_record_is_counted_as_still_reversible() {
+    let fixture = Fixture::new().await;
+    let rows = json!([
+        { "first_name": "Morwenna", "last_name": "Pengelly", "email": ADA },
+        { "first_name": "Jory", "last_name": "Hosken", "email": BOB, "notes": "referred by Morwenna Pengelly" },
+    ]);
+    fixture.tokenized(SESSION, &rows).await;
+    fixture.hold(BOB).await;
+    let names = Reversible { data_type: "PERSON".into(), reason: Reason::LegalHold, values: 2 };
+    assert_eq!(fixture.erase(ADA).await.unwrap().still_reversible, [names]);
+}

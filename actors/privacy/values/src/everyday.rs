@@ -36,6 +36,11 @@ pub fn is_business_phrase(value: &str) -> bool {
         && !is_stand_in(value)
 }
 
+/// Returns whether one of several words is that of a team or a service: `Billing Worker`.
+pub fn has_business_word(value: &str) -> bool {
+    value.contains(' ') && value.split(' ').any(|word| is_business_word(word) || is_stand_in(word))
+}
+
 fn is_business_word(word: &str) -> bool {
     static WORDS: LazyLock<AHashSet<&str>> = LazyLock::new(|| BUSINESS.split_ascii_whitespace().collect());
     WORDS.contains(word.to_ascii_lowercase().as_str())

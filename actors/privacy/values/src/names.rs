@@ -4,6 +4,7 @@ use std::ops::Range;
 
 use aesp_decode::words::{is_letter_at, run_end, run_start};
 use aesp_records::{is_among, is_particle};
+use unicode_normalization::{UnicodeNormalization, char::is_combining_mark};
 
 use crate::{captions, couples, everyday, given_names, places, plausible};
 
@@ -332,6 +333,35 @@ pub fn joined_pairs(text: &str) -> impl Iterator<Item = [Range<usize>; 2]> {
         let is_whole = !is_letter_at(bytes, end) && (start == 0 || !is_letter_at(bytes, start - 1));
         (bytes[start].is_ascii_uppercase() && is_whole).then_some([start..joint, joint..end])
     })
+}
+
+/// Returns each way to divide the words in lower case that may be a handle or a login: `/in/anntrewin`, `user: anntrewin`.
+pub fn handle_pairs(text: &str) -> impl Iterator<Item = [Range<usize>; 2]> {
+    const LENGTHS: Range<usize> = 7..25;
+    const MIN_LETTERS: usize = 3;
+    let bytes = text.as_bytes();
+    let begins_word = move |at: &usize| {
+        let is_in_sentence = matches!(bytes[..*at], [.., b'A'..=b'z' | b',' | b'.', b' ']);
+        bytes[*at].is_ascii_lowercase() && (*at == 0 || !is_letter_at(bytes, at - 1)) && !is_in_sentence
+    };
+    let words = (0..bytes.len())
+        .filter(begins_word)
+        .map(|start| start..run_end(bytes, start, |byte| byte.is_ascii_lowercase()));
+    let handles = words
+        .filter(|word| LENGTHS.contains(&word.len()) && !text[word.end..].starts_with(char::is_alphabetic));
+    handles.flat_map(|word| {
+        (word.start + MIN_LETTERS..=word.end - MIN_LETTERS)
+            .map(move |joint| [word.start..joint, joint..word.end])
+    })
+}
+
+/// Returns a name without its accents, if it has any: `Jose`.
+pub fn without_accents(name: &str) -> Option<String> {
+    if name.is_ascii() {
+        return None;
+    }
+    let plain = String::from_iter(name.nfd().filter(|sign| !is_combining_mark(*sign)));
+    plain.is_ascii().then_some(plain)
 }
 
 /// Returns whether a word is a surname such as `al-Rashid`, `d'Angelo` or `deVries`.

@@ -32,8 +32,10 @@ pub fn is_version(text: &str, start: usize, end: usize, names_version: impl Fn(&
     // A DHCP client also releases 192.0.2.7.
     let is_named = names_version(word) && (octets[0] < 192 || word.ends_with(b"ersion"));
     let is_product = matches!(before, [.., b'a'..=b'z' | b'A'..=b'Z', b'/']) && value.ends_with(".0.0");
-    let is_required =
-        ["==", "~=", "§", "§ "].iter().any(|sign| before.ends_with(sign.as_bytes())) && octets[0] < 100;
+    let is_required = ["==", "~=", ">=", "<=", "(>= ", "(<= ", "(= ", "§", "§ "]
+        .iter()
+        .any(|sign| before.ends_with(sign.as_bytes()))
+        && octets[0] < 100;
     if is_named || is_product || is_required || word.ends_with(b"ObjectIdentifier") {
         return true;
     }

@@ -115,6 +115,8 @@ async fn a_record_is_exported_and_erased_with_its_captured_content() {
     for part in [&account["account"]["roles"], &account["sessions"], &account["left_out"]] {
         assert!(part.as_array().is_some_and(|part| !part.is_empty()), "{account:#}");
     }
+    assert!(!account["events"].to_string().contains("her parcel"), "{account:#}");
+    assert!(account["needs_review"]["events"].to_string().contains("her parcel"), "{account:#}");
 }
 
 #[tokio::test]

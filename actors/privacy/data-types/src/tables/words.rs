@@ -70,7 +70,8 @@ const STEMS: [(Stem, &str); 6] = [
 const SUFFIXES: &str = "c|pc|x|y|v|dt|txt|str|keyword|optional|confirm|confirmation|repeat|again|old|new|current|plain|plaintext|\
     enc|encrypted|b64|base64|e164|yomi|kana|other|alt|alternate|personal|private|office|prod|production|staging|stage|dev|development|\
     test|qa|uat|local|live|clean|cleaned|normalized|normalised|lower|upper|of|of the|for|de|del|de la|de l|du|do|da|di|della|des|der|van|\
-    en|ar|fr|es|pt|nl|ru|he|fa|hi|th|ja|zh|ko|latin|kanji|romaji|pinyin|parsed|utc|daytime|evening|right|orig|original|at birth";
+    en|ar|fr|es|pt|nl|ru|he|fa|hi|th|ja|zh|ko|latin|kanji|romaji|pinyin|parsed|utc|daytime|evening|right|orig|original|at birth|\
+    norm|std|standardized|standardised|snapshot|tx|raw|ascii|folded|trimmed|sortable|legacy|prev|previous";
 
 /// What systems add to the beginning of a key.
 const PREFIXES: &str = "u|x|c|m|cf|tb|txt|str|fld|col|attr|input|field|custom|custrecord|custentity|custbody";

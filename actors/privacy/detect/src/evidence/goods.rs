@@ -1,6 +1,6 @@
 //! Tells the products in a list of orders from its buyers, and firms from people, where the column is only called `name`.
 
-use aesp_values::{given_names, places};
+use aesp_values::{everyday, given_names, places};
 use ahash::AHashMap;
 
 use super::{
@@ -32,7 +32,9 @@ pub(super) fn is_nobody(name: &str, shows: u32, address: &str) -> bool {
     let is_thing = shows & (THING | NAMES_PERSON | PERSONAL) == THING | NAMES_PERSON;
     let is_firm =
         || shows & (PERSONAL | BORN) == PERSONAL && owns_domain(name, address) && places::names_place(name);
-    (is_thing || is_firm()) && !given_names::has_given_name(name)
+    let is_service =
+        || shows & (NAMES_PERSON | PERSONAL) == NAMES_PERSON && everyday::has_business_word(name);
+    (is_thing || is_service() || is_firm()) && !given_names::has_given_name(name)
 }
 
 /// Returns whether a name's first word begins an address's domain, and isn't in its local part.

@@ -350,7 +350,7 @@ impl<'d> Evidence<'d> {
             return;
         }
         let name = Self::key_text(&self.labels, scope, leaf);
-        if name.eq_ignore_ascii_case("title")
+        if is_among(&["title", "description"], name)
             && plausible::full_name(leaf.text)
             && !places::names_place(leaf.text)
         {

@@ -61,12 +61,12 @@ impl Remembered {
         }
     }
 
-    /// Reports two hidden names that are written as one word: `AnnTrewin`.
+    /// Reports two hidden names that are written as one word: `AnnTrewin`, `@anntrewin`.
     pub(super) fn find_joined_names(&self, text: &str, found: &mut impl FnMut(Range<usize>, &str)) {
-        for [first, second] in names::joined_pairs(text) {
+        for [first, second] in names::joined_pairs(text).chain(names::handle_pairs(text)) {
             let words = [&text[first.clone()], &text[second.clone()]];
-            if words.into_iter().any(everyday::is_distinctive)
-                && words.into_iter().all(|word| self.is_hidden_name(word))
+            if words.into_iter().all(|word| self.is_hidden_name(word))
+                && words.into_iter().any(everyday::is_distinctive)
             {
                 found(first, PERSON);
                 found(second, PERSON);

@@ -1,11 +1,11 @@
 //! The parts of a full name or a postal address, which later texts have alone.
 
-use aesp_values::{everyday::is_distinctive, names, places, postal};
+use aesp_values::{everyday::is_distinctive, given_names, names, places, postal};
 
 use super::PERSON;
 use crate::Finding;
 
-/// A shorter name is also an abbreviation or a word of another language.
+/// A shorter name is also an abbreviation or a word of another language, unless it is a common given name.
 const MIN_NAME_LETTERS: usize = 4;
 
 /// Returns the words of a certain full name, or what the commas of a certain address divide.
@@ -32,7 +32,7 @@ pub(super) fn is_sought_alone(finding: &Finding, part: &str) -> bool {
 /// Returns whether a word of a name means its person also where it stands alone. A firm's words and a remark's don't.
 pub(crate) fn is_telling_word(name: &str, word: &str) -> bool {
     let name = names::bare(name).unwrap_or(name);
-    word.chars().count() >= MIN_NAME_LETTERS
+    (word.chars().count() >= MIN_NAME_LETTERS || given_names::has_given_name(word))
         && name.contains(word)
         && is_distinctive(word)
         && !places::names_place(name)

@@ -778,3 +778,41 @@ fn the_words_of_a_heading_among_names_are_not_sought() {
     let later = after("Student,ID\nPoints Possible,\n\"Vosskuhle, Henrike\",101\n");
     assert_eq!(later("Possible causes: Points were lost."), "Possible causes: Points were lost.");
 }
+
+#[test]
+fn a_hidden_name_stays_hidden_as_a_handle() {
+    let later = after("first_name,last_name,email\nWiebke,Polglase,wp1@example.org\n");
+    assert_eq!(
+        later("/in/wiebkepolglase, user: polglasewiebke77, /in/wiebkestein"),
+        "/in/[PERSON][PERSON], user: [PERSON][PERSON]77, /in/wiebkestein"
+    );
+}
+
+#[test]
+fn a_short_given_name_stays_hidden_also_without_its_accent() {
+    let later = after("name,email\nTom Trembath,tt@example.org\nJosé Carlyon,jc@example.org\n");
+    assert_eq!(later("Tom and Jose play the tom-tom."), "[PERSON] and [PERSON] play the tom-tom.");
+}
+
+#[test]
+fn surnames_before_dates_of_birth_need_no_header() {
+    check_texts(&[
+        "4,«PERSON Retallack»,«DATE_OF_BIRTH 1974-01-14»,5\n5,«PERSON Trounson»,«DATE_OF_BIRTH 1971-01-11»,7\n",
+        "4,Retallack,2024-01-14,5\n5,Trounson,2021-01-11,7\n",
+    ]);
+}
+
+#[test]
+fn a_service_beside_its_owner_is_no_person() {
+    check_texts(&[
+        "name,owner_email\nBilling Worker,«EMAIL_ADDRESS b@example.org»\nSearch Indexer,«EMAIL_ADDRESS c@example.org»\n",
+    ]);
+}
+
+#[test]
+fn a_name_may_stand_under_a_copys_key_or_as_a_description() {
+    check_texts(&[
+        "last_name_snapshot,CUST_LNAME_TX\n«PERSON Carveth»,«PERSON Nance»\n",
+        "{\"name\":null,\"description\":\"«PERSON Sarah Carveth»\",\"email\":\"«EMAIL_ADDRESS h@example.org»\"}",
+    ]);
+}

@@ -122,3 +122,8 @@ fn a_table_of_code_points_has_no_cards() {
         "1A2B\n«CREDIT_CARD 5112 5118 5114 5110»\n",
     ]);
 }
+
+#[test]
+fn a_required_version_is_no_address() {
+    check_texts(&["types-requests>=2.31.0.4\nDepends: bar (>= 2.31.0.4)\n"]);
+}

@@ -143,3 +143,42 @@ fn a_joined_column_is_masked_wherever_it_stands_in_its_value() {
         check_marked(&[&cases[0], &cases[1]], |json| mask_with(&detector, json, &Hints::default()));
     }
 }
+
+#[test]
+fn a_member_that_a_query_takes_out_of_json_keeps_its_key() {
+    for item in [
+        "meta->>'dob'",
+        "c.meta -> 'person' ->> 'dob'",
+        "(meta->>'dob')::date",
+        "meta#>>'{person,dob}'",
+        "json_extract(meta, '$.person.dob')",
+        "JSON_UNQUOTE(meta->'$.dob')",
+    ] {
+        assert_eq!(aliases(&format!("SELECT {item} AS d FROM c")), ["d=dob"], "{item}");
+    }
+    for item in ["meta->>'plan'", "length(meta->>'dob')", "meta->>'dob' IS NULL", "meta->>'dob' > '1990'"] {
+        assert_eq!(aliases(&format!("SELECT {item} AS d FROM c")), [""; 0], "{item}");
+    }
+}
+
+#[test]
+fn a_value_has_the_key_that_its_rows_are_picked_by() {
+    assert_eq!(aliases("SELECT v FROM settings WHERE k='smtp_password'"), ["v=smtp_password"]);
+    assert_eq!(
+        aliases("SELECT user_id, meta_value FROM m WHERE meta_key IN ('locale', 'last_name')"),
+        ["meta_value=last_name"]
+    );
+    let joined =
+        "SELECT a.value x, b.value y FROM m a JOIN m b USING (id) WHERE a.key = 'dob' AND b.key = 'locale'";
+    assert_eq!(aliases(joined), ["x=dob"]);
+    let pivot = "SELECT max(CASE WHEN k = 'dob' THEN v END) x, max(CASE WHEN k = 'locale' THEN v END) y FROM m GROUP BY id";
+    assert_eq!(aliases(pivot), ["x=dob"]);
+    for query in [
+        "SELECT key, value FROM m WHERE key IN ('locale', 'last_name')",
+        "SELECT count(value) n FROM m WHERE key = 'dob'",
+        "SELECT value FROM m WHERE key = 'locale'",
+        "SELECT type FROM columns WHERE name = 'dob'",
+    ] {
+        assert_eq!(aliases(query), [""; 0], "{query}");
+    }
+}

@@ -216,9 +216,9 @@ impl Privacy {
             page.events.iter_mut().for_each(aesp_privacy::remove_subjects_content);
         } else {
             page.events.retain(|event| is_about(event, about));
-            let captured = page.events.iter_mut().filter_map(aesp_privacy::take_content).collect();
-            page.needs_review.get_or_insert_default().events = captured;
         }
+        let captured = page.events.iter_mut().filter_map(aesp_privacy::take_content).collect();
+        page.needs_review.get_or_insert_default().events = captured;
         Ok(match (found.next_cursor.as_str(), part) {
             ("", "about") => "by:".into(),
             ("", "by") if name.is_some() => "sessions:".into(),

@@ -1,6 +1,6 @@
 //! Judges the columns of rows without a header by what people's records have: dates of birth, phone numbers and passwords.
 
-use aesp_values::{masks::is_masked, passwords, places, plausible};
+use aesp_values::{everyday, masks::is_masked, passwords, places, plausible};
 use ahash::AHashSet;
 
 use super::{Cell, MIN_DISTINCT_ROWS, Table, is_amount, is_name, may_be_birth_date};
@@ -18,6 +18,8 @@ impl Table<'_> {
             let is_detail =
                 |column: usize| self.has_mostly(column, may_be_birth_date) || self.has_usual_streets(column);
             if later.any(is_detail) { vec![first, first + 1] } else { Vec::new() }
+        } else if self.lists_surnames(first) {
+            vec![first]
         } else {
             let is_full = self.has_mostly(first, plausible::full_name);
             let is_detail = |column: usize| {
@@ -25,6 +27,15 @@ impl Table<'_> {
             };
             Vec::from_iter((is_full && later.any(is_detail)).then_some(first))
         }
+    }
+
+    /// Returns whether single words that mean nothing else stand right before dates of birth.
+    fn lists_surnames(&self, column: usize) -> bool {
+        let has_identifiers = self.rows.iter().all(|row| row.identifier.is_some());
+        (self.rows.len() > 1 || has_identifiers)
+            && self.values(column).all(is_one_word)
+            && self.has_mostly(column, everyday::is_distinctive)
+            && self.has_mostly(column + 1, may_be_birth_date)
     }
 
     /// Returns the phone numbers without separators, which elsewhere are any numbers.
