@@ -2,23 +2,25 @@
 
 mod attributes;
 
-use std::{mem::take, ops::Range};
+use std::{mem::replace, ops::Range};
 
 use aesp_records::is_among;
 
 use self::attributes::PickedKeys;
-use crate::expressions::{MAX_BYTES, is_concatenation, is_in_name, shown_columns};
+use crate::{
+    expressions::{MAX_BYTES, OBJECTS, Shown},
+    sql_tokens::{Tokens, is_in_name},
+};
 
 /// The words after which a list of columns begins, and those before which it ends.
 const OPENERS: [&str; 2] = ["select", "returning"];
 const CLOSERS: [&str; 7] = ["from", "into", "where", "union", "except", "intersect", "limit"];
-const OBJECTS: [&str; 4] = ["json_object", "jsonb_object", "json_build_object", "jsonb_build_object"];
 const MODIFIERS: [&str; 2] = ["distinct", "all"];
 
 /// A column of a query's result.
 #[derive(Debug, Default)]
 pub struct Alias<'q> {
-    /// The name, without quotes.
+    /// The name, without quotes. An expression without one is its own.
     pub name: &'q str,
     /// The columns whose values it shows.
     pub columns: Vec<&'q str>,
@@ -26,38 +28,6 @@ pub struct Alias<'q> {
     pub is_count: bool,
     /// Whether it joins its columns to each other or to strings.
     pub is_joined: bool,
-}
-
-/// The words, strings and signs of a query, without its comments.
-struct Tokens<'q> {
-    query: &'q str,
-    at: usize,
-}
-
-impl Iterator for Tokens<'_> {
-    type Item = Range<usize>;
-
-    fn next(&mut self) -> Option<Range<usize>> {
-        loop {
-            let rest = self.query[self.at..].trim_start();
-            let start = self.query.len() - rest.len();
-            let first = rest.chars().next()?;
-            let through =
-                |closer: &str| rest[1..].find(closer).map_or(rest.len(), |at| 1 + at + closer.len());
-            let length = match rest.as_bytes() {
-                [b'-', b'-', ..] => through("\n"),
-                [b'/', b'*', ..] => through("*/"),
-                [b'\'' | b'"' | b'`', ..] => through(&rest[..1]),
-                [b'[', ..] => through("]"),
-                _ if is_in_name(first) => rest.find(|sign| !is_in_name(sign)).unwrap_or(rest.len()),
-                _ => first.len_utf8(),
-            };
-            self.at = start + length;
-            if !rest.starts_with("--") && !rest.starts_with("/*") {
-                return Some(start..self.at);
-            }
-        }
-    }
 }
 
 /// An item of a list of columns, as far as it has been read.
@@ -84,24 +54,32 @@ impl Item {
     /// Returns its name in the result, and the columns that it shows.
     fn column<'q>(self, query: &'q str, keys: &PickedKeys<'q>) -> Alias<'q> {
         let whole = &query[self.expression.start..self.last.end];
-        if whole.len() > MAX_BYTES {
+        if whole.len() > MAX_BYTES || is_phrase(&query[self.expression.clone()]) {
             return Alias::default();
         }
         let expression = &query[self.expression.clone()];
         let name = query[self.last.clone()].trim_matches(['\'', '"', '`', '[', ']']);
         let has_name = name.starts_with(is_in_name);
-        let is_renamed =
-            has_name && expression.ends_with(|last: char| is_in_name(last) || ")'\"`]".contains(last));
+        let is_own_word =
+            name.eq_ignore_ascii_case("end") || expression.to_ascii_lowercase().ends_with(" collate");
+        let is_renamed = has_name
+            && !is_own_word
+            && expression.ends_with(|last: char| is_in_name(last) || ")'\"`]".contains(last));
         let is_column = has_name && (expression.is_empty() || expression.ends_with('.'));
-        let results = results(without_window(selected(if is_renamed { expression } else { whole })));
         let source = self.expression.start..if is_renamed { self.expression.end } else { self.last.end };
-        let columns =
-            results.into_iter().flat_map(shown_columns).chain(keys.shown_by(query, source)).collect();
+        let Shown { mut columns, is_joined } = Shown::by(&query[source.clone()]);
+        columns.extend(keys.shown_by(query, source));
         let is_count =
             expression.split_once('(').is_some_and(|(function, _)| is_among(&["count", "sum"], function));
-        let name = if is_renamed || is_column { name } else { "" };
-        Alias { name, columns, is_count, is_joined: is_concatenation(whole) }
+        let name = if is_renamed || is_column { name } else { whole };
+        Alias { name, columns, is_count, is_joined }
     }
+}
+
+/// Returns whether a text is plain words, as in a sentence that has the word `select`.
+fn is_phrase(text: &str) -> bool {
+    text.contains(' ')
+        && text.split(' ').all(|word| word.chars().all(is_in_name) && !is_among(&["case", "collate"], word))
 }
 
 /// A query or a subquery, as far as it has been read.
@@ -110,15 +88,15 @@ struct Query<'q> {
     /// `None` outside a list of columns.
     item: Option<Item>,
     position: usize,
-    /// The names in its first list. The later lists of a `UNION` get them too.
+    /// The names that `WITH` gives it, or those in its first list. The later lists of a `UNION` get them too.
     names: Vec<&'q str>,
-    is_union: bool,
+    has_names: bool,
 }
 
 impl<'q> Query<'q> {
     fn end_item(&mut self, query: &'q str, keys: &PickedKeys<'q>) -> Option<Alias<'q>> {
         let alias = self.item.take()?.column(query, keys);
-        if !self.is_union {
+        if !self.has_names {
             self.names.truncate(self.position);
             self.names.push(alias.name);
         }
@@ -128,40 +106,13 @@ impl<'q> Query<'q> {
     }
 }
 
-/// Returns what an expression selects if it is a subquery, and else all of it without the brackets around it.
-fn selected(expression: &str) -> &str {
-    let mut tokens = Tokens { query: expression, at: 0 };
-    let mut take = |word: &str| tokens.find(|token| expression[token.clone()].eq_ignore_ascii_case(word));
-    let column = take("select").zip(take("from"));
-    match column {
-        Some((select, from)) if expression[..select.start].trim_end() == "(" => {
-            expression[select.end..from.start].trim()
-        }
-        _ => match expression.strip_prefix('(').and_then(|rest| rest.strip_suffix(')')) {
-            // `(a) || (b)` has none.
-            Some(inside)
-                if inside.find('(') <= inside.find(')') && inside.contains('(') == inside.contains(')') =>
-            {
-                inside.trim()
-            }
-            _ => expression,
-        },
-    }
-}
-
-/// Returns an expression without the clauses that choose and order its rows: `FILTER`, `OVER`, `WITHIN GROUP`, `COLLATE`.
-fn without_window(expression: &str) -> &str {
-    let mut depth = 0_usize;
-    for token in (Tokens { query: expression, at: 0 }) {
-        let word = &expression[token.clone()];
-        let call = expression[..token.start].trim_end();
-        let is_window = is_among(&["filter", "over", "within"], word) && call.ends_with(')');
-        if depth == 0 && (is_window || word.eq_ignore_ascii_case("collate")) {
-            return call;
-        }
-        depth = (depth + usize::from(word == "(")).saturating_sub(usize::from(word == ")"));
-    }
-    expression
+/// Returns the columns that a text ends with, if it is like `WITH t (a, b) AS`.
+fn declared_names(before: &str) -> Vec<&str> {
+    let near = before[before.ceil_char_boundary(before.len().saturating_sub(MAX_BYTES))..].trim_end();
+    let declaration = near.strip_suffix(['s', 'S']).and_then(|rest| rest.strip_suffix(['a', 'A']));
+    let list = declaration.and_then(|rest| rest.trim_end().strip_suffix(')')?.rsplit_once('('));
+    let names = list.into_iter().flat_map(|(_, list)| list.split(','));
+    names.map(|name| name.trim().trim_matches(['"', '`', '[', ']'])).collect()
 }
 
 /// Returns the members of the objects that a query builds: `json_object('who', last_name)`.
@@ -177,12 +128,12 @@ fn members_in(query: &str) -> Vec<Alias<'_>> {
                 && starts.len().is_multiple_of(2)
                 && token.start - name <= MAX_BYTES
             {
-                let expression = query[value..token.start].trim();
+                let Shown { columns, is_joined } = Shown::by(&query[value..token.start]);
                 members.push(Alias {
                     name: query[name..value - 1].trim().trim_matches(['\'', '"']),
-                    columns: shown_columns(expression),
+                    columns,
                     is_count: false,
-                    is_joined: is_concatenation(expression),
+                    is_joined,
                 });
             }
             starts.push(token.end);
@@ -195,30 +146,6 @@ fn members_in(query: &str) -> Vec<Alias<'_>> {
         previous = word;
     }
     members
-}
-
-/// Returns the branches of an expression if it is a `CASE` or an `IIF`, and else all of it.
-fn results(expression: &str) -> Vec<&str> {
-    let mut tokens = Tokens { query: expression, at: 0 };
-    let first = tokens.next().map_or("", |token| &expression[token]);
-    let is_call = is_among(&["iif", "if"], first);
-    if !is_call && !first.eq_ignore_ascii_case("case") {
-        return vec![expression];
-    }
-    let mut results = Vec::new();
-    let mut start = None;
-    let mut depth = 0_usize;
-    for token in tokens {
-        let word = &expression[token.clone()];
-        let is_comma = is_call && depth == 1 && word == ",";
-        let begins = is_comma || is_among(&["then", "else"], word);
-        if begins || is_among(&["when", "end"], word) || (is_call && depth == 1 && word == ")") {
-            results.extend(start.map(|start| expression[start..token.start].trim()));
-            start = begins.then_some(token.end);
-        }
-        depth = (depth + usize::from(word == "(")).saturating_sub(usize::from(word == ")"));
-    }
-    results
 }
 
 /// Returns the named columns of a query and its subqueries. Any other text has none. Time is linear.
@@ -239,16 +166,22 @@ pub fn aliases_in(query: &str) -> Vec<Alias<'_>> {
             open = outer.pop().unwrap_or_default();
         }
         if let Some(item) = &mut open.item {
-            item.push(query, token);
+            item.push(query, token.clone());
         }
         if begins_list {
             open.position = 0;
         }
         match word {
-            "(" => outer.push(take(&mut open)),
+            "(" => {
+                let names = declared_names(&query[..token.start]);
+                outer.push(replace(
+                    &mut open,
+                    Query { has_names: !names.is_empty(), names, ..Query::default() },
+                ));
+            }
             ";" => open = Query::default(),
             _ if begins_item => open.item = Some(Item::default()),
-            _ => open.is_union |= word.eq_ignore_ascii_case("union"),
+            _ => open.has_names |= word.eq_ignore_ascii_case("union"),
         }
     }
     aliases.extend(open.end_item(query, &keys));

@@ -21,4 +21,5 @@ pub mod mime;
 pub mod prefilter;
 pub mod replay;
 pub mod shell;
+mod sql_tokens;
 pub mod words;

@@ -2,10 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use aesp_decode::{
-    aliases::aliases_in,
-    expressions::{columns_in, is_concatenation},
-};
+use aesp_decode::{aliases::aliases_in, expressions::shown_by_heading};
 
 use super::{Key, Keys, Role};
 use crate::rule::is_among;
@@ -27,15 +24,13 @@ fn distinctness(key: &Key<'_>) -> (bool, bool, bool) {
 impl Keys {
     /// Returns the meaning of a key, or of the columns in an expression of SQL.
     pub(super) fn read_expression(&self, key: &[u8]) -> Key<'_> {
-        let columns = columns_in(key);
-        let fields = columns.iter().map(|column| self.read_name(column.as_bytes())).filter(Key::is_field);
+        let shown = shown_by_heading(key);
+        let fields =
+            shown.columns.iter().map(|column| self.read_name(column.as_bytes())).filter(Key::is_field);
         let has_several = fields.clone().filter(|field| !field.rules.is_empty()).nth(1).is_some();
         let Some(field) = fields.min_by_key(distinctness) else { return self.read_name(key) };
         let is_open = !field.rules.is_empty() && !field.is_mail() && field.role != Role::Person;
-        Key {
-            is_joined: is_open && (has_several || str::from_utf8(key).is_ok_and(is_concatenation)),
-            ..field
-        }
+        Key { is_joined: is_open && (has_several || shown.is_joined), ..field }
     }
 
     /// Returns the sensitive columns that a query gives a name that says less, by that name in lower case.
@@ -53,7 +48,7 @@ impl Keys {
             if let Some(column) =
                 columns.min_by_key(|column| distinctness(&self.read_expression(column.as_bytes())))
             {
-                let is_bare = !is_concatenation(&column);
+                let is_bare = !column.contains("||");
                 let column = if is_joined && is_bare { format!("\"{column}\"||''") } else { column };
                 found.entry(name).or_insert(column);
             }

@@ -4,7 +4,7 @@ use std::ops::Range;
 
 use aesp_records::is_among;
 
-use super::Tokens;
+use crate::sql_tokens::Tokens;
 
 /// So many keys of a query are compared with each of its columns.
 const MAX_KEYS: usize = 64;

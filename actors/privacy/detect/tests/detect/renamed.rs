@@ -182,3 +182,28 @@ fn a_value_has_the_key_that_its_rows_are_picked_by() {
         assert_eq!(aliases(query), [""; 0], "{query}");
     }
 }
+
+#[test]
+fn a_column_counts_unless_it_is_only_tested_or_measured() {
+    for item in [
+        "datetime(dob)",
+        "own_format(dob, 2)",
+        "substr(dob, 1, instr(dob || ' ', ' ') - 1)",
+        "coalesce(note, CASE WHEN ssn > '' THEN dob END)",
+    ] {
+        assert_eq!(aliases(&format!("SELECT {item} AS d FROM c")), ["d=dob"], "{item}");
+    }
+    assert_eq!(aliases("SELECT dob || ': ' || sum(total) * 2 d FROM c"), ["d=\"dob\"||''"]);
+    assert_eq!(aliases("SELECT own(dob) COLLATE nocase FROM c"), ["own(dob) collate nocase=dob"]);
+    assert_eq!(aliases("SELECT CASE WHEN n THEN dob END FROM c"), ["case when n then dob end=dob"]);
+    assert_eq!(aliases("WITH t (n, d) AS (SELECT id, dob FROM c) SELECT * FROM t"), ["d=dob"]);
+    for item in [
+        "age(dob)",
+        "2026 - strftime('%Y', dob)",
+        "dob || '' = '1981'",
+        "rank() OVER (ORDER BY dob)",
+        "(SELECT id FROM c ORDER BY dob)",
+    ] {
+        assert_eq!(aliases(&format!("SELECT {item} AS d FROM c")), [""; 0], "{item}");
+    }
+}
