@@ -5,6 +5,7 @@
 
 mod blocks;
 mod boundaries;
+mod bracketed;
 mod changes;
 mod commands;
 mod entries;

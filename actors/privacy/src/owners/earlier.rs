@@ -73,9 +73,11 @@ impl<'a> Record<'a> {
         let joined = || if let [whole] = self.name[..] { earlier.owners_of_parts(whole) } else { None };
         let ownership =
             earlier.owners_of(&name).or_else(|| earlier.owners_of(&parts.join(" "))).or_else(joined)?;
-        let is_hers = |place: Ownership| place.owners.iter().any(|owner| ownership.owners.contains(owner));
+        let is_hers = |detail: Ownership| detail.owners.iter().any(|owner| ownership.owners.contains(owner));
+        // Her number may come back in another form.
+        let details = self.places.iter().chain(&self.identifier);
         let is_confirmed = self.has_identifier_of(&ownership)
-            || self.places.iter().filter_map(|place| earlier.owners_of(place)).any(is_hers);
+            || details.filter_map(|detail| earlier.owners_of(detail)).any(is_hers);
         (is_confirmed || self.identifier.is_none()).then_some(Named { ownership, is_confirmed })
     }
 

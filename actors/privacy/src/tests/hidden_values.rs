@@ -392,3 +392,15 @@ async fn an_erasure_reaches_her_date_of_birth_with_a_short_year() {
     fixture.erase(email).await.unwrap();
     assert!(!fixture.reverses(SESSION, &tokens["note"]).await);
 }
+
+#[tokio::test]
+async fn an_erasure_reaches_a_later_record_with_her_name_and_her_national_number() {
+    let fixture = Fixture::new().await;
+    let values = HiddenValues::default();
+    let customer = json!({ "name": "Ida Kolbe", "email": "ik@example.org", "phone": "+44 20 7946 0123" });
+    answer(&fixture, &values, &customer, Action::Tokenize).await;
+    let later = json!({ "name": "Ida Kolbe", "phone": "020 7946 0123", "dob": "1971-02-03" });
+    let seen = answer(&fixture, &values, &later, Action::Tokenize).await;
+    fixture.erase("ik@example.org").await.unwrap();
+    assert!(fixture.restored(SESSION, seen["dob"].to_string().as_bytes()).await.is_err());
+}

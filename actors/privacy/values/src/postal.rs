@@ -356,6 +356,10 @@ pub fn with_other_ending(street: &str) -> Option<String> {
             return Some(street.replacen(one, other, 1));
         }
     }
+    // Polish leaves the kind out.
+    if let Some(name) = street.strip_prefix("ul. ") {
+        return Some(name.to_owned());
+    }
     let (start, ending) = street.trim_end_matches('.').rsplit_once(' ')?;
     let other = other_of(&ENDINGS, ending)?;
     is_address(street).then(|| format!("{start} {other}"))

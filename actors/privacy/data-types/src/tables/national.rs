@@ -83,7 +83,8 @@ pub(super) static ROWS: &[Row] = &[
     id("NATIONAL_ID", "a national identity number", ANY_NUMBER).check(is_long).context("national id|national identity|identity card|government id|citizen id|personalausweis")
         .fields("national id|natl id|national identity|identity card|government id|citizen id|personalausweis|id card|residence permit")
         .weak_fields("id number|id no|id num|id nr|identity number|identity no|identification number|identification no|personal number|\
-            personal id number|document number|document no|rg")
+            personal id number|document number|document no|rg|personal code|cnp|cpr|egn|oib|jmbg|emso|amka|tckn|isikukood|\
+            kennitala|asmens kodas|personas kods|rut|cuil|cuit|cnic|nric|hkid|emirates id|iqama")
         .examples(&["national_id: «AB-1234567»", "id: AB-1234567"]),
     // Germany's number of social insurance has a letter among its groups.
     id("NATIONAL_ID", "", r"\d\d \d{6} [A-Z] \d\d ?\d").fields("national id").examples(&["SV-Nummer: «12 040571 K 013»"]),

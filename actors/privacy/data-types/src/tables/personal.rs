@@ -168,7 +168,8 @@ pub(super) static ROWS: &[Row] = &[
         .check(|value| !value.starts_with(['1', '2', '3', '4', '5']) || checksums::vin(value))
         .examples(&["VIN «1M8GDM9AXKP042788»", "VIN 1M8GDM9A1KP042788"]),
 
-    row("MEDICAL_RECORD_NUMBER", "a medical record number", HEALTH).shape(ANY_NUMBER).check(is_long).named("mrn|medical record|patient id|patient number")
+    row("MEDICAL_RECORD_NUMBER", "a medical record number", HEALTH).shape(ANY_NUMBER).check(is_long).context("mrn|medical record|patient id|patient number")
+        .fields("mrn|medical record|patient id|patient number|chart no|chart number|hospital no|hospital number|patient no")
         .examples(&["MRN «A-0048213»", "patient_id: 7"]),
     row("HEALTH_INSURANCE_ID", "a health insurance number", HEALTH).shape(ANY_NUMBER).check(is_long)
         .named("health insurance|health plan id|health plan number|insurance id|insurance member id|medicaid|medicaid id|health card|ehic|versichertennummer")

@@ -13,7 +13,7 @@ use aesp_values::{
         is_secret_column, is_selector, is_update_mode, is_widget, names_kubernetes_secret,
     },
     key_words::words,
-    plausible, validation,
+    phones, plausible, validation,
 };
 
 use crate::tenant;
@@ -49,6 +49,7 @@ pub(super) fn is_caption(keys: &Keys, key: Key<'_>, name: &str, value: &str, for
         || (!holds_secret && is_instruction(value))
         || (!holds_secret && is_widget(value))
         || is_version(rule, value)
+        || (rule.row.name == "PHONE_NUMBER" && !key.is_certain && phones::is_amount(value))
         || (form == Form::Literal && !rule.data_type.is_secret() && is_input_mask(value))
         || (!rule.data_type.is_secret() && (is_column_number(value) || is_numbered_column(keys, rule, value)))
         || validation::is_rule_list(value)

@@ -816,3 +816,22 @@ fn a_name_may_stand_under_a_copys_key_or_as_a_description() {
         "{\"name\":null,\"description\":\"«PERSON Sarah Carveth»\",\"email\":\"«EMAIL_ADDRESS h@example.org»\"}",
     ]);
 }
+
+#[test]
+fn a_persons_numbers_are_known_by_local_headings() {
+    check_texts(&[
+        "name,email,CPR,chart_no\n«PERSON Ann Trew»,«EMAIL_ADDRESS a@example.org»,«NATIONAL_ID 140381-1234»,«MEDICAL_RECORD_NUMBER A123456»\n",
+        "campaign,CPR\nspring,1403811234\n",
+    ]);
+}
+
+#[test]
+fn an_amount_under_mobile_is_no_number() {
+    check_texts(&["Month,Mobile,Desktop\n2027-01,120433.50,220411.00\n"]);
+}
+
+#[test]
+fn a_polish_street_stays_hidden_without_its_kind() {
+    let later = after("name,email,address\nOla Nowak,on@example.org,ul. Długa 5/3\n");
+    assert_eq!(later("Deliver the parcel: Długa 5/3."), "Deliver the parcel: [LOCATION].");
+}

@@ -180,3 +180,18 @@ fn the_records_of_more_services_are_read() {
         mask,
     );
 }
+
+#[test]
+fn a_table_of_asciidoc_has_a_header() {
+    check_texts(&[
+        "|===\n| last_name | address\n| «PERSON Trew» | «LOCATION 784 Monica Lakes, New Gregory»\n|===\n",
+    ]);
+}
+
+#[test]
+fn marks_above_and_beside_letters_shift_no_column() {
+    check_texts(&[
+        "id  last_name      phone  address                           dob         plan\n3   «PERSON มนรัตน์ เธียรายัน»         «LOCATION 60/2 ถ.นุชแนวนุ่ม อำเภอเฉลิมพระเกียรติ»  «DATE_OF_BIRTH 1950-05-20»  gold\n",
+        "id  last_name  phone  address           dob         plan\n3   «PERSON रानी शर्मा»            «LOCATION 9/2 काशी आचार्य, मोकामा»  «DATE_OF_BIRTH 1950-05-20»  gold\n",
+    ]);
+}

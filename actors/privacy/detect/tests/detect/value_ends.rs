@@ -39,3 +39,17 @@ fn a_name_in_a_string_may_begin_with_initials() {
 fn a_box_with_one_digit_is_no_numbered_column() {
     check_texts(&["GET /x?address=«LOCATION PO+Box+4»"]);
 }
+
+#[test]
+fn a_connection_string_doubles_the_sign_that_closes_its_password() {
+    check_texts(&[
+        "Server=x;User Id=u;Password=\"«PASSWORD Xk9;q2\"\"Lm!7»\";",
+        "Driver={x};Uid=u;Pwd={«PASSWORD Rt5}}w8;p=!3»};",
+        "Driver={x};Uid=u;Pwd={password};",
+    ]);
+}
+
+#[test]
+fn braces_in_a_tag_hold_an_expression() {
+    check_texts(&["<Login password={pwd} secret={clientSecret2} />"]);
+}

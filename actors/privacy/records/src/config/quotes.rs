@@ -35,7 +35,11 @@ impl Quoted {
         let start = at + quote.len();
         let closer = if quote == "“" { "”" } else { quote };
         match closing(line, start, closer, true) {
-            Some(end) => Some(Self { quote, inside: start..end, end: end + closer.len() }),
+            Some(end) => {
+                let is_setting = quote == "\"" && end > start && line[..at].ends_with('=');
+                let end = if is_setting { past_doubled_quotes(line, end) } else { end };
+                Some(Self { quote, inside: start..end, end: end + closer.len() })
+            }
             None if quote == "**" => None,
             None => Some(Self { quote, inside: start..line.len(), end: line.len() }),
         }
@@ -97,12 +101,27 @@ impl Quoted {
         let escapes = match self.quote {
             "'" if SHELL_APOSTROPHES.iter().any(|escape| inside.contains(escape)) => Escapes::Shell,
             "'" if inside.contains("''") => Escapes::Doubled(b'\''),
+            "\"" if inside.contains("\"\"") && !inside.contains("\\\"") => Escapes::Doubled(b'"'),
             "'" if inside.contains("\\'") => Escapes::Backslash,
             "\"" | "\"\"\"" | "\\\"" if inside.contains('\\') => Escapes::Backslash,
             _ => Escapes::None,
         };
         let value = Value { key: None, span: self.inside.clone(), form: Form::Data, escapes };
         (!inside.is_empty() && !expressions::is_reference(inside)).then_some(value)
+    }
+}
+
+/// Returns the closing quote of a connection string's value, in which a quote is doubled. `first` is its first quote.
+fn past_doubled_quotes(line: &str, first: usize) -> usize {
+    let near = markup::after(line, first, LINE_BYTES);
+    let mut at = 0;
+    while let Some(distance) = near[at..].strip_prefix("\"\"").and_then(|rest| rest.find('"')) {
+        at += "\"\"".len() + distance;
+    }
+    if matches!(near.as_bytes()[at..], [b'"'] | [b'"', b';' | b'\r' | b'\n', ..]) {
+        first + at
+    } else {
+        first
     }
 }
 

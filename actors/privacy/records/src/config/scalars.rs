@@ -1,6 +1,6 @@
 //! Finds the end of a value that has no quotes and may be followed by other text.
 
-use std::ops::Range;
+use std::ops::{ControlFlow::Break, Range};
 
 use aesp_record_model::{
     Escapes, Form, Input, Value,
@@ -8,13 +8,12 @@ use aesp_record_model::{
 };
 
 use super::{
-    expressions,
+    bracketed, expressions,
     heads::{Head, Sign},
     markup, sentences,
 };
-use crate::in_angle_brackets;
 
-const BRACKET_BYTES: usize = 256;
+pub(super) const BRACKET_BYTES: usize = 256;
 /// Keys of ADO.NET, ODBC and libpq.
 #[rustfmt::skip]
 const CONNECTION_KEYS: [&str; 12] = [
@@ -25,29 +24,8 @@ const CONNECTION_KEYS: [&str; 12] = [
 pub(super) fn bare(input: Input<'_, '_>, head: &Head<'_>, limit: usize) -> Option<Value<'static>> {
     let text = input.text;
     let start = head.value;
-    if let Some(bracketed) = angle_brackets(markup::after(text, start, BRACKET_BYTES)) {
-        if in_angle_brackets(bracketed).is_some() {
-            return Some(data(start..start + bracketed.len()));
-        }
-        // A placeholder of several words.
-        if bracketed.contains(' ') && !bracketed.contains(['=', '@', '"']) {
-            return None;
-        }
-    }
-    if let Some(closer) = closer_of(&text[start..]) {
-        match markup::after(text, start + 1, BRACKET_BYTES).split_once(closer) {
-            Some((inside, rest)) if continues_secret(input, head, inside, rest) => {
-                let word = first_word(&text[start..limit.max(start)]);
-                return Some(data(start..start + length(word)));
-            }
-            Some((inside, _)) => {
-                return is_bracketed_value(inside).then(|| data(start + 1..start + 1 + inside.len()));
-            }
-            None if text[start + 1..limit.max(start + 1)].trim_end().contains(['"', '\'', ' ']) => {
-                return None;
-            }
-            None => {}
-        }
+    if let Break(value) = bracketed::read(input, head, limit) {
+        return value;
     }
     let before = markup::before(text, 0, head.start, 8);
     if let Some(phrase) = quoted_secret(input, head, before) {
@@ -102,14 +80,8 @@ pub(super) fn bare(input: Input<'_, '_>, head: &Head<'_>, limit: usize) -> Optio
     Some(Value { key: None, span, form, escapes })
 }
 
-/// Returns whether the brackets that a secret begins with are a part of it: `[Zx81]=ok`.
-fn continues_secret(input: Input<'_, '_>, head: &Head<'_>, inside: &str, rest: &str) -> bool {
-    let goes_on = rest.starts_with(|next: char| next.is_alphanumeric() || "=!@#$%^+-_?~".contains(next));
-    goes_on && is_bracketed_value(inside) && input.vocabulary.is_secret(head.key)
-}
-
 /// Returns whether a pair follows those that name a server or an account in a connection string, which has no variables.
-fn is_in_connection(text: &str, head: &Head<'_>) -> bool {
+pub(super) fn is_in_connection(text: &str, head: &Head<'_>) -> bool {
     let before = markup::before(text, 0, head.start, BRACKET_BYTES);
     let Some(separator) = before.chars().next_back().filter(|last| matches!(last, ';' | ' ')) else {
         return false;
@@ -165,14 +137,6 @@ pub(super) fn angle_brackets(text: &str) -> Option<&str> {
     (is_whole && !rest.contains("</")).then_some(bracketed)
 }
 
-fn closer_of(value: &str) -> Option<char> {
-    match value.as_bytes() {
-        [b'[', ..] => Some(']'),
-        [b'{', ..] if !has_scheme(value) => Some('}'),
-        _ => None,
-    }
-}
-
 /// Returns whether a value is a hash after the name of its scheme, as in LDAP: `{SSHA}…`.
 pub(super) fn has_scheme(value: &str) -> bool {
     let rest = value
@@ -183,18 +147,8 @@ pub(super) fn has_scheme(value: &str) -> bool {
     })
 }
 
-/// Returns whether brackets quote one value, as in logs, ODBC and Markdown's links, and don't hold a collection, a placeholder or a mask.
-fn is_bracketed_value(inside: &str) -> bool {
-    let is_word = |case: fn(&u8) -> bool| inside.bytes().all(|byte| case(&byte) || b"_.".contains(&byte));
-    let is_placeholder =
-        is_word(u8::is_ascii_lowercase) || is_word(u8::is_ascii_uppercase) || inside.len() < 3;
-    !is_placeholder
-        && !inside.starts_with(['%', ' ', '$'])
-        && !inside.contains(['"', '\'', '=', ':', ',', '{', '[', '(', '_'])
-}
-
 /// Returns where a value ends at the latest: at the end of the string, element, cell or brackets around its pair.
-fn length(value: &str) -> usize {
+pub(super) fn length(value: &str) -> usize {
     let bytes = value.as_bytes();
     let mut brackets = 0_usize;
     let mut is_quoted = false;
@@ -234,7 +188,7 @@ fn trim_separators(value: &str) -> &str {
     value.strip_suffix(" -").or(value.strip_suffix(" /")).unwrap_or(value)
 }
 
-fn first_word(value: &str) -> &str {
+pub(super) fn first_word(value: &str) -> &str {
     let word = value.split(' ').next().unwrap_or_default().trim_end_matches([',', ';']);
     word.strip_suffix('.').unwrap_or(word)
 }

@@ -168,7 +168,7 @@ fn looks_aligned(line: &str, header: &str) -> bool {
         || if is_ascii {
             line.trim_ascii_end().len() == header.trim_ascii_end().len()
         } else {
-            ends_alike(Measure::Characters) || ends_alike(Measure::Screen)
+            Measure::ALL.into_iter().any(ends_alike)
         }
 }
 

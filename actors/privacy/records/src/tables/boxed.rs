@@ -38,7 +38,8 @@ pub(super) fn read<'t>(candidate: &Candidate<'t, '_>) -> Option<Table<'t>> {
     let is_ruled = shape::is_rule(next)
         && !next.contains('┆')
         && (shape::count_dashed(next) > 1 || is_framed(line.text));
-    if !(is_ruled || (is_framed(line.text) && is_framed(next))) {
+    let is_asciidoc = candidate.previous == "|===" && line.text.starts_with('|') && next.starts_with('|');
+    if !(is_ruled || is_asciidoc || (is_framed(line.text) && is_framed(next))) {
         return None;
     }
     let has_top = shape::is_rule(candidate.previous);

@@ -103,18 +103,14 @@ impl<'t> Columns<'t> {
         Row { span: line.trim().span(), cells }
     }
 
-    /// Returns a line's cells. The first rows may not have shown how wide characters count, so both measures are tried.
+    /// Returns a line's cells. The first rows may not have shown how wide characters count, so each measure is tried.
     pub(super) fn place(&self, line: Slice<'t>) -> Placed<'t> {
         let placed = self.place_by(self.measure, line);
         if placed.is_aligned || line.text.is_ascii() {
             return placed;
         }
-        let measure = match self.measure {
-            Measure::Screen => Measure::Characters,
-            Measure::Characters => Measure::Screen,
-        };
-        let other = self.place_by(measure, line);
-        if other.is_aligned { other } else { placed }
+        let mut others = Measure::ALL.into_iter().map(|measure| self.place_by(measure, line));
+        others.find(|other| other.is_aligned).unwrap_or(placed)
     }
 
     fn place_by(&self, measure: Measure, line: Slice<'t>) -> Placed<'t> {
@@ -268,11 +264,8 @@ fn best_measure(header: Slice<'_>, sample: &[Slice<'_>]) -> Measure {
         };
         sample.iter().flat_map(|line| measure.words(*line)).filter(fits).count()
     };
-    if count_fitting(Measure::Characters) > count_fitting(Measure::Screen) {
-        Measure::Characters
-    } else {
-        Measure::Screen
-    }
+    // The first wins a tie.
+    Measure::ALL.into_iter().rev().max_by_key(|measure| count_fitting(*measure)).unwrap_or(Measure::Screen)
 }
 
 /// Decides by the first rows whether a single space in a header stands between two columns, or inside a heading.

@@ -2,28 +2,31 @@
 
 use std::ops::Range;
 
+use unicode_normalization::char::is_combining_mark;
+use unicode_width::UnicodeWidthChar;
+
 use super::slice::Slice;
 
 /// How the program that aligned a table counted characters.
 #[derive(Clone, Copy)]
 pub(super) enum Measure {
-    /// As a terminal shows them (Unicode Standard Annex 11, approximately).
+    /// As a terminal shows them (Unicode Standard Annex 11).
     Screen,
     /// Each as one, as pandas and `format` do.
     Characters,
+    /// As on the screen, but without the vowel signs that take room there, as Python's `wcwidth` does.
+    Letters,
 }
 
 impl Measure {
-    #[rustfmt::skip]
+    pub(super) const ALL: [Self; 3] = [Self::Screen, Self::Characters, Self::Letters];
+
     pub(super) fn of(self, c: char) -> usize {
-        if matches!(self, Self::Characters) {
-            return 1;
-        }
-        match u32::from(c) {
-            0x300..=0x36F | 0x200B..=0x200F | 0x3099..=0x309A | 0xFE00..=0xFE0F | 0xFEFF => 0,
-            0x1100..=0x115F | 0x2E80..=0xA4CF | 0xAC00..=0xD7A3 | 0xF900..=0xFAFF | 0xFE30..=0xFE6F | 0xFF00..=0xFF60 | 0xFFE0..=0xFFE6
-                | 0x2705 | 0x274C | 0x2B50 | 0x1F300..=0x1FAFF | 0x20000..=0x3FFFD => 2,
-            _ => 1,
+        match self {
+            _ if c.is_ascii() => 1,
+            Self::Characters => 1,
+            Self::Letters if is_combining_mark(c) => 0,
+            Self::Screen | Self::Letters => c.width().unwrap_or(1),
         }
     }
 
