@@ -282,8 +282,13 @@ impl<'a> Party<'a> {
         }
         let mut all = Vec::new();
         let people = self.sides.iter().filter(|side| side.shows_person()).count();
+        let addressees = self.sides.iter().filter(|side| side.has_address()).count();
         for side in &self.sides {
-            let is_left_over = people > 1 && !side.shows_person();
+            // A `Name` beside a sender's and a recipient's address may be either's.
+            let is_unqualified =
+                side.members.iter().all(|member| member.finding.qualifier == Qualifier::None);
+            let is_left_over = (people > 1 && !side.shows_person())
+                || (addressees > 1 && is_unqualified && !side.has_address());
             for member in &side.members {
                 let mut ownership = side.ownership(member);
                 for subject in self.ownership(member).all() {
@@ -312,6 +317,10 @@ impl<'a> Party<'a> {
         let stands_alone = is_listed && self.is_one_list;
         ownership.is_unassigned = !stands_alone && !ownership.erasers.is_empty();
         ownership
+    }
+
+    fn has_address(&self) -> bool {
+        self.members.iter().any(|member| is_address(member.finding))
     }
 
     /// Returns whether it has a name or an address.

@@ -1,6 +1,6 @@
 //! Finds the parts of a mail's source that are in base64.
 //!
-//! Sources: RFC 2045 §5 and §6.8, RFC 2046 §5.1.
+//! Sources: RFC 2045 §5 and §6.8, RFC 2046 §5.1, RFC 2047 §2.
 
 use std::{ops::Range, sync::LazyLock};
 
@@ -10,11 +10,11 @@ const ENCODING: &str = "content-transfer-encoding:";
 const MEDIA_TYPE: &str = "content-type:";
 const USUAL_WIDTH: usize = 76;
 
-/// The end of the header's name and its value, as mailers capitalise them.
-static SIGNS: LazyLock<[Finder<'static>; 2]> =
-    LazyLock::new(|| ["ncoding: base64", "ncoding: BASE64"].map(Finder::new));
+/// The end of the header's name and its value, as mailers capitalise them, and the middle of an encoded word.
+static SIGNS: LazyLock<[Finder<'static>; 4]> =
+    LazyLock::new(|| ["ncoding: base64", "ncoding: BASE64", "?B?", "?b?"].map(Finder::new));
 
-/// A body in base64.
+/// A body or an encoded word of a subject in base64.
 pub struct EncodedPart<'t> {
     /// Its lines in the text, without the last line break.
     pub body: Range<usize>,
@@ -57,6 +57,9 @@ pub fn encoded_parts(text: &str) -> Vec<EncodedPart<'_>> {
         at += line.len();
         if !line.trim_ascii().is_empty() {
             headers.read(line);
+            if headers.is_in_subject {
+                parts.extend(encoded_words(line, at - line.len()));
+            }
             continue;
         }
         if headers.is_base64
@@ -74,6 +77,8 @@ pub fn encoded_parts(text: &str) -> Vec<EncodedPart<'_>> {
 #[derive(Default)]
 struct Headers<'t> {
     is_base64: bool,
+    /// Whether the last line belongs to a subject. The names in other headers are read as mailboxes.
+    is_in_subject: bool,
     media_type: &'t str,
 }
 
@@ -83,6 +88,8 @@ impl<'t> Headers<'t> {
             let (head, value) = line.split_at_checked(name.len())?;
             head.eq_ignore_ascii_case(name).then(|| value.trim_ascii())
         };
+        let is_folded = self.is_in_subject && line.starts_with([' ', '\t']);
+        self.is_in_subject = is_folded || value("subject:").or_else(|| value("thread-topic:")).is_some();
         if line.starts_with("--") {
             *self = Self::default();
         } else if let Some(encoding) = value(ENCODING) {
@@ -91,6 +98,19 @@ impl<'t> Headers<'t> {
             self.media_type = media_type;
         }
     }
+}
+
+/// Returns the words such as `=?UTF-8?B?…?=` in a line that begins at an offset.
+fn encoded_words<'t>(line: &str, start: usize) -> impl Iterator<Item = EncodedPart<'t>> {
+    line.match_indices("=?").filter_map(move |(at, opener)| {
+        let mut fields = line[at + opener.len()..].splitn(4, '?');
+        let [charset, encoding, text, rest] =
+            [fields.next()?, fields.next()?, fields.next()?, fields.next()?];
+        let first = start + at + opener.len() + charset.len() + "?B?".len();
+        let wrapping = Wrapping { width: usize::MAX, line_break: "" };
+        let part = EncodedPart { body: first..first + text.len(), media_type: "text/plain", wrapping };
+        (matches!(encoding, "B" | "b") && rest.starts_with('=')).then_some(part)
+    })
 }
 
 /// Reads lines of one width, and a last one that may be shorter.

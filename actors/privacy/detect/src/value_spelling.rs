@@ -10,12 +10,13 @@ use aesp_records::{Encoding, Escapes, SqlNotation};
 
 use crate::{DataType, Finding};
 
-const ESCAPES: [Escapes; 16] = [
+const ESCAPES: [Escapes; 17] = [
     Escapes::Backslash,
     Escapes::Properties,
     Escapes::Doubled(b'"'),
     Escapes::Doubled(b'\''),
     Escapes::Doubled(b'`'),
+    Escapes::Doubled(b'}'),
     Escapes::Sql(SqlNotation::Joined),
     Escapes::Sql(SqlNotation::Spaced),
     Escapes::Sql(SqlNotation::Backslashes),

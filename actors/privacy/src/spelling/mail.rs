@@ -25,10 +25,11 @@ impl<'a> Mail<'a> {
     /// Returns whether a spelling has an encoding of mail that nobody would decode at a token's place.
     pub(crate) fn would_garble(&self, spelling: &Spelling, value: &str, token: &Finding) -> bool {
         let added = |test: fn(&str) -> bool| test(&spelling.text) && !test(value);
+        let line = || last_line(&self.json[..token.span.start]);
         if added(has_encoded_word) {
-            return !is_in_header(&last_line(&self.json[..token.span.start]));
+            return !is_in_header(&line());
         }
-        added(has_quoted_printable) && !self.is_quoted_printable()
+        added(has_quoted_printable) && !self.is_quoted_printable() && !ends_in_encoded_word(&line())
     }
 
     fn is_quoted_printable(&self) -> bool {
@@ -40,6 +41,11 @@ impl<'a> Mail<'a> {
 
 fn has_encoded_word(text: &str) -> bool {
     text.contains("=?") && text.contains("?=")
+}
+
+fn ends_in_encoded_word(line: &str) -> bool {
+    let word = line.rsplit(' ').next().unwrap_or_default();
+    word.contains("=?") && (word.contains("?Q?") || word.contains("?q?")) && !word.ends_with("?=")
 }
 
 fn has_quoted_printable(text: &str) -> bool {

@@ -329,6 +329,9 @@ async fn a_number_that_may_be_either_persons_is_reviewed() {
         format!(
             "parent1_name,parent1_email,parent1_phone,parent2_name,parent2_email,parent2_phone\nAda Byron,{ADA},{PHONE},Bob Yeo,{his}\n"
         ),
+        format!(
+            "From Email Address,To Email Address,Name,Phone\n{ADA},sales@example.com,Ada Byron,{PHONE}\n"
+        ),
         format!("parent1_email,parent1_phone,parent2_email,parent2_phone\n{ADA},{PHONE},{his}\n"),
         format!(
             "sender_name,sender_email,recipient_name,recipient_email,phone\nAda Byron,{ADA},Bob Yeo,bob@example.org,{PHONE}\n"

@@ -2,14 +2,14 @@ use super::*;
 
 impl Fixture {
     /// Returns a file's text as an agent reads it.
-    async fn read(&self, file: &str, action: Action) -> String {
+    pub(super) async fn read(&self, file: &str, action: Action) -> String {
         let mut data = self.call(SESSION).await;
         let seen = parsed(&masked(&mut data, &json!({ "text": file }), None, action));
         self.keep(&mut data).await;
         seen["text"].as_str().unwrap().to_owned()
     }
 
-    async fn write(&self, text: &str) -> Value {
+    pub(super) async fn write(&self, text: &str) -> Value {
         self.restored(SESSION, json!({ "text": text }).to_string().as_bytes()).await.unwrap()["text"].take()
     }
 

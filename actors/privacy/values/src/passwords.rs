@@ -82,7 +82,13 @@ pub fn is_bytes(value: &Leaf<'_>) -> bool {
 
 /// Returns whether a value under a password's key is a setting of another kind.
 pub(crate) fn is_other_setting(value: &str) -> bool {
-    lists_name_services(value) || is_rate(value) || (value.starts_with("env(") && value.ends_with(')'))
+    let is_range = value
+        .split_once(" to ")
+        .is_some_and(|(low, high)| plausible::is_digits(low) && plausible::is_digits(high));
+    is_range
+        || lists_name_services(value)
+        || is_rate(value)
+        || (value.starts_with("env(") && value.ends_with(')'))
 }
 
 /// Returns whether a text limits a rate: `5/m/user`, `10/hour`.

@@ -29,6 +29,8 @@ const SHOP_DEPARTMENTS: [&str; 40] = [
 
 /// Returns whether capitalised words are rather a thing's name: `Mail Server`.
 pub fn names_thing(value: &str) -> bool {
+    // A given name.
+    let value = value.strip_prefix("Kit ").unwrap_or(value);
     value.split(' ').any(|word| is_among(&NOUNS, word))
 }
 

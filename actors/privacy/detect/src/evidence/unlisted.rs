@@ -22,7 +22,7 @@ const FILLERS: [&str; 8] = ["name", "names", "s", "full", "display", "printed", 
 const RELATIVES: [&str; 9] =
     ["child", "son", "daughter", "pupil", "dependent", "dependant", "husband", "wife", "sibling"];
 /// Words for things that may stand for a person, if the values show it.
-const AMBIGUOUS_WORDS: [&str; 5] = ["agent", "provider", "account", "supplier", "courier"];
+const AMBIGUOUS_WORDS: [&str; 6] = ["agent", "provider", "account", "supplier", "courier", "host"];
 
 /// What speaks for a value being a person's name.
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -89,7 +89,8 @@ impl Candidate {
         let is_thing = key_nouns::is_thing(&word)
             || key_nouns::is_thing(singular)
             || keys.read(word.as_bytes()).role == Role::Thing;
-        let may_be_person = !is_thing || (is_full && AMBIGUOUS_WORDS.contains(&singular));
+        let is_ambiguous = AMBIGUOUS_WORDS.contains(&singular) && !key.eq_ignore_ascii_case("hostname");
+        let may_be_person = !is_thing || (is_full && is_ambiguous);
         if !may_be_person || !plausible::name(value) || value.split(' ').count() > MAX_WORDS {
             return None;
         }
@@ -143,7 +144,10 @@ impl Tally {
         let is_of_common_names = self.confirmed >= MIN_COMMON_NAMES && 3 * self.confirmed >= 2 * self.cells;
         // Among people, a word of a business is a surname: `Anna Bank`.
         let is_among_people = self.confirmed >= MIN_COMMON_NAMES && 3 * self.alike >= 2 * self.cells;
-        (candidate.is_alike || (is_among_people && (candidate.is_asked_for || candidate.is_confirmed)))
+        let is_evident = is_personal && candidate.is_asked_for && candidate.is_confirmed;
+        (candidate.is_alike
+            || is_evident
+            || (is_among_people && (candidate.is_asked_for || candidate.is_confirmed)))
             && (is_personal || 2 * self.personal >= self.cells || is_of_common_names)
             && (candidate.is_confirmed || is_of_people)
     }

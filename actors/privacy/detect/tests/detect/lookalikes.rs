@@ -127,3 +127,8 @@ fn a_table_of_code_points_has_no_cards() {
 fn a_required_version_is_no_address() {
     check_texts(&["types-requests>=2.31.0.4\nDepends: bar (>= 2.31.0.4)\n"]);
 }
+
+#[test]
+fn a_range_of_lengths_is_no_password() {
+    check_texts(&["| VER | PASSWD   |\n|-----|----------|\n| 1   | 1 to 255 |\n"]);
+}

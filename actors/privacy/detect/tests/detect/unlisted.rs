@@ -90,3 +90,13 @@ fn a_list_of_contacts_may_have_a_space_after_its_commas() {
         )]);
     }
 }
+
+#[test]
+fn a_host_and_a_client_with_an_unusual_name_are_people() {
+    check_texts(&[
+        "Host Name,Host Email\n«PERSON Sarah Jones»,«EMAIL_ADDRESS sarah.jones@example.org»\n«PERSON David Miller»,«EMAIL_ADDRESS dm7@example.org»\n",
+        "Host Name,Owner Email\nBuild Server,«EMAIL_ADDRESS a@example.org»\n",
+        "Client,Email\n«PERSON Kit Harington»,«EMAIL_ADDRESS p1@example.org»\n",
+        "Parent Name,Email\n«PERSON Anna Bank»,«EMAIL_ADDRESS p1@example.org»\n",
+    ]);
+}
