@@ -349,7 +349,8 @@ fn parties<'a>(keys: &TenantKeys, raw: &[u8], findings: &'a [Finding]) -> Vec<Pa
     // The fields of one third party follow each other.
     let mut run = None;
     for (number, finding) in (MAIN + 1..).zip(with_covered(findings)) {
-        run = if finding.is_third_party { run.or(Some(number)) } else { None };
+        run =
+            if finding.is_third_party || fields.is_introduced(finding) { run.or(Some(number)) } else { None };
         let is_other = fields.is_anothers_address(raw, finding);
         let party = run.unwrap_or(if is_other { number } else { MAIN });
         let value = unfolded.get(&finding.span.start).unwrap_or(&finding.value);

@@ -47,8 +47,11 @@ pub fn is_literal(rule: &Rule, key: &str, text: &str, form: Form) -> bool {
 
 /// Returns whether a value of a type may stand somewhere in a text that a query has joined.
 pub fn may_hold(rule: &Rule, text: &str) -> bool {
-    let needs_digit = rule.data_type.identifies || rule.row.name == "DATE_OF_BIRTH";
-    plausible::present(text) && !is_masked(text) && (!needs_digit || plausible::has_digit(text))
+    plausible::present(text) && !is_masked(text) && (!needs_digit(rule) || plausible::has_digit(text))
+}
+
+pub(crate) fn needs_digit(rule: &Rule) -> bool {
+    rule.data_type.identifies || rule.row.name == "DATE_OF_BIRTH"
 }
 
 /// Returns whether a value is a size in source code, or a sentence with a count: `We'll text you a 6-digit code`.

@@ -11,6 +11,8 @@ use super::{NAME_PARTS, is_address, is_mention};
 #[derive(Default)]
 pub(super) struct Fields<'a> {
     with_address: HashSet<u32>,
+    /// Where the names and addresses begin that a sentence has together: `referred by Ann Trew (at@example.org)`.
+    introduced: HashSet<usize>,
     /// The parts of each record's name.
     names: HashMap<u32, Vec<&'a str>>,
 }
@@ -18,8 +20,14 @@ pub(super) struct Fields<'a> {
 impl<'a> Fields<'a> {
     pub(super) fn new(raw: &[u8], findings: &'a [Finding]) -> Self {
         let mut fields = Self::default();
+        for [name, address] in findings.array_windows() {
+            let is_tied = matches!(raw.get(name.span.end..address.span.start), Some(b" (" | b" <"));
+            if is_tied && is_address(address) && name.data_type.name == "PERSON" && is_mention(raw, name) {
+                fields.introduced.extend([name.span.start, address.span.start]);
+            }
+        }
         for finding in with_covered(findings).filter(|finding| !finding.is_third_party) {
-            if is_mention(raw, finding) {
+            if is_mention(raw, finding) || fields.introduced.contains(&finding.span.start) {
                 continue;
             }
             if is_address(finding) {
@@ -30,6 +38,11 @@ impl<'a> Fields<'a> {
             }
         }
         fields
+    }
+
+    /// Returns whether a finding is the name or the address of somebody whom the free text of another's record introduces.
+    pub(super) fn is_introduced(&self, finding: &Finding) -> bool {
+        self.introduced.contains(&finding.span.start) && self.with_address.contains(&finding.record)
     }
 
     /// Returns whether a finding is an address in free text, and somebody else's than its record's person's. So it is if the record has its own.

@@ -71,3 +71,15 @@ async fn her_number_in_an_entry_that_somebody_else_made_is_erased_with_her() {
     let comment = json!({ "author": "Piet Haverkorn", "body": CARD });
     assert_eq!(remains("comments", &comment, ["/body"]).await, [false]);
 }
+
+#[tokio::test]
+async fn somebody_whom_her_note_introduces_takes_none_of_her_values_along() {
+    let fixture = Fixture::new().await;
+    let note = format!("referred by Piet Haverkorn ({PIET})");
+    let row = json!({ "name": "Ada Byron", "email": ADA, "dob": "1984-03-09", "notes": note });
+    let tokens = fixture.tokenized(SESSION, &row).await;
+    fixture.erase(PIET).await.unwrap();
+    assert!(fixture.reverses(SESSION, &tokens["dob"]).await);
+    fixture.erase(ADA).await.unwrap();
+    assert!(!fixture.reverses(SESSION, &tokens["dob"]).await);
+}

@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use aesp_decode::{aliases::aliases_in, expressions::shown_by_heading};
 
 use super::{Key, Keys, Role};
-use crate::rule::is_among;
+use crate::{rule::is_among, unusual::needs_digit};
 
 /// Through how many subqueries a column is followed.
 const MAX_RENAMINGS: usize = 4;
@@ -17,7 +17,7 @@ const ENVELOPE: [&str; 14] = [
 
 /// Orders the columns of an expression. The values of the later ones are found by their form too, so the first gives the key.
 fn distinctness(key: &Key<'_>) -> (bool, bool, bool) {
-    let has_form = key.rules.first().is_some_and(|rule| rule.data_type.identifies);
+    let has_form = key.rules.first().is_some_and(|rule| needs_digit(rule));
     (key.rules.is_empty(), key.is_mail(), has_form)
 }
 
@@ -44,14 +44,15 @@ impl Keys {
                 let own = || self.is_sensitive(column).then(|| (*column).to_owned());
                 found.get(&column.to_lowercase()).cloned().or_else(own)
             });
-            let is_joined = alias.is_joined || columns.clone().nth(1).is_some();
-            if let Some(column) =
-                columns.min_by_key(|column| distinctness(&self.read_expression(column.as_bytes())))
-            {
-                let is_bare = !column.contains("||");
-                let column = if is_joined && is_bare { format!("\"{column}\"||''") } else { column };
-                found.entry(name).or_insert(column);
-            }
+            let column = self.combined(columns.collect(), alias.is_joined);
+            // Each `SELECT` of a `UNION` may put another type under one name.
+            let column = match (found.remove(&name), column) {
+                (Some(earlier), Some(later)) if self.differ(&earlier, &later) => {
+                    self.combined(vec![earlier, later], true)
+                }
+                (earlier, later) => earlier.or(later),
+            };
+            found.extend(column.map(|column| (name, column)));
         }
         // A count that is named after its column is read as `count_phone` is, unless a column has that name too.
         let names = aliases.iter().filter(|alias| alias.is_count).map(|alias| alias.name.to_lowercase());
@@ -60,6 +61,21 @@ impl Keys {
         found.retain(|alias, column| self.hides(alias, column));
         found.extend(counts.into_iter().map(|name| (name.clone(), format!("count_{name}"))));
         found
+    }
+
+    /// Returns the key for a value that has any of these columns.
+    fn combined(&self, columns: Vec<String>, is_joined: bool) -> Option<String> {
+        let is_joined = is_joined || columns.iter().any(|column| self.differ(column, &columns[0]));
+        let column = columns
+            .into_iter()
+            .min_by_key(|column| distinctness(&self.read_expression(column.as_bytes())))?;
+        Some(if is_joined && !column.contains("||") { format!("\"{column}\"||''") } else { column })
+    }
+
+    fn differ(&self, one: &str, other: &str) -> bool {
+        let data_type =
+            |column: &str| self.read_expression(column.as_bytes()).rules.first().map(|rule| rule.row.name);
+        data_type(one) != data_type(other) || one.contains("||") != other.contains("||")
     }
 
     fn is_sensitive(&self, column: &str) -> bool {

@@ -429,6 +429,12 @@ impl<'d> Evidence<'d> {
         scope.column = if is_entry { outer.column } else { mixed(outer.column, name.hash) };
     }
 
+    /// Returns whether a pair's label says more than the key of its value. A query's own column says more than a weak label.
+    fn overrules(&self, label: Key<'d>, own: Key<'d>, member: Member<'_>) -> bool {
+        let is_weak = label.rules.is_empty() || label.role == Role::Person;
+        !own.is_field() || (label.is_field() && !(is_weak && self.detector.keys.is_alias(member.name())))
+    }
+
     /// Gives a member the key that other members say.
     fn apply_labels(&self, scope: &mut Scope<'d>, outer: &Scope<'d>, member: Member<'_>) {
         let (table, heading) = outer.cell(member, scope.uses);
@@ -436,9 +442,7 @@ impl<'d> Evidence<'d> {
         let mut label = heading.map(|number| (number, Source::Heading));
         match self.labels.note(self.members) {
             Some(Note::Label) => scope.key.weak = None,
-            Some(Note::Value(number))
-                if self.labels.label(number).key.is_field() || !scope.key.is_field() =>
-            {
+            Some(Note::Value(number)) if self.overrules(self.labels.label(number).key, scope.key, member) => {
                 label = Some((number, Source::Pair));
             }
             Some(Note::Rows(headings)) => scope.table = Table::Rows(headings),

@@ -56,7 +56,6 @@ fn what_shows_no_sensitive_value_is_no_alias() {
         "SELECT p.name AS product, last_name, c.dob, last_name AS surname FROM c",
         "SELECT 'last_name AS who' AS label FROM last_name who",
         "SELECT count(phone) FILTER (WHERE dob IS NULL) AS n, row_number() OVER (ORDER BY last_name) AS r FROM c",
-        "SELECT last_name FROM c UNION SELECT dob FROM c",
         "SELECT company FROM s; SELECT last_name FROM c",
         "Please select the phone number, and the password field",
     ] {
@@ -205,5 +204,26 @@ fn a_column_counts_unless_it_is_only_tested_or_measured() {
         "(SELECT id FROM c ORDER BY dob)",
     ] {
         assert_eq!(aliases(&format!("SELECT {item} AS d FROM c")), [""; 0], "{item}");
+    }
+}
+
+#[test]
+fn a_renamed_column_keeps_its_type_beside_a_weak_label_and_in_a_union() {
+    for (query, answer) in [
+        (
+            "SELECT 'name' AS field, last_name AS value FROM c",
+            "[{'field': 'name', 'value': '«PERSON Bankole»'}]",
+        ),
+        ("SELECT 'customer' k, last_name v FROM c", "[{'k': 'customer', 'v': '«PERSON Bankole»'}]"),
+        (
+            "SELECT 'oldest' m, min(dob) x FROM c UNION ALL SELECT 'top', last_name FROM c",
+            "[{'m': 'oldest', 'x': '«PERSON 1961-02-03»'}, {'m': 'top', 'x': '«PERSON Bankole»'}]",
+        ),
+        ("SELECT quote(last_name) q FROM c", "[{'q': \"'«PERSON Bankole»'\"}]"),
+    ] {
+        let builtin = Detector::builtin();
+        let detector = builtin.with_aliases(&builtin.aliases_in(query));
+        let json = serde_json::json!(answer).to_string();
+        check_marked(&[&json], |json| mask_with(&detector, json, &Hints::default()));
     }
 }

@@ -53,3 +53,11 @@ fn a_connection_string_doubles_the_sign_that_closes_its_password() {
 fn braces_in_a_tag_hold_an_expression() {
     check_texts(&["<Login password={pwd} secret={clientSecret2} />"]);
 }
+
+#[test]
+fn the_last_address_of_a_joined_list_is_no_password() {
+    check_texts(&[
+        "[{'emails': '«EMAIL_ADDRESS maren84@example.org»,«EMAIL_ADDRESS kofi.a70@example.org»,«EMAIL_ADDRESS lars71@example.org»'}]",
+        "[{'emails': '«EMAIL_ADDRESS maren84@example.org»;«EMAIL_ADDRESS kofi.a70@example.org»;«EMAIL_ADDRESS lars71@example.org»'}]",
+    ]);
+}

@@ -51,7 +51,7 @@ impl Table<'_> {
         let Some(last) = (1..self.width()).rfind(|column| self.values(*column).next().is_some()) else {
             return false;
         };
-        let mixed = self.values(last).filter(|value| passwords::is_mixed(value));
+        let mixed = self.values(last).filter(|value| may_be_password(value));
         let beginnings: AHashSet<_> = mixed.map(|value| &value[..2]).collect();
         beginnings.len() >= MIN_DISTINCT_ROWS && 2 * beginnings.len() > self.rows.len()
     }
@@ -64,7 +64,7 @@ impl Table<'_> {
                     && (0..self.width()).any(|column| self.has_mostly(column, plausible::is_site)))
         };
         let has_passwords = |column: &usize| {
-            let mixed = self.values(*column).filter(|value| passwords::is_mixed(value)).count();
+            let mixed = self.values(*column).filter(|value| may_be_password(value)).count();
             mixed > 0 && 2 * mixed >= self.values(*column).count() && self.most_differ(*column)
         };
         if !self.is_order_evidence || !(has_names || has_logins() || self.ends_in_passwords()) {
@@ -80,6 +80,12 @@ impl Table<'_> {
 fn may_be_plain_phone(value: &str) -> bool {
     let is_north_american = matches!(value.as_bytes(), [b'2'..=b'9', _, _, b'2'..=b'9', _, _, _, _, _, _]);
     plausible::plain_national_phone(value) || (is_north_american && plausible::is_digits(value))
+}
+
+/// The first and the last cell of a list in a string have its quotes and brackets too.
+fn may_be_password(value: &str) -> bool {
+    passwords::is_mixed(value)
+        && !["'}", "']", "')", "\"}", "\"]", "\")"].iter().any(|closer| value.contains(closer))
 }
 
 fn is_person(value: &str) -> bool {
