@@ -331,7 +331,7 @@ impl<'d, 't> Scan<'d, 't> {
         // SQL's `quote` adds these.
         if let Some(inside) = value.strip_prefix('\'').and_then(|rest| rest.strip_suffix('\''))
             && !rule.data_type.is_secret()
-            && !inside.starts_with('\'')
+            && !inside.trim_start().starts_with('\'')
         {
             return self.value_as_written(rule, start + 1, start + 1 + inside.len(), basis);
         }

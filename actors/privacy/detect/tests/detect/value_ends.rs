@@ -61,3 +61,10 @@ fn the_last_address_of_a_joined_list_is_no_password() {
         "[{'emails': '«EMAIL_ADDRESS maren84@example.org»;«EMAIL_ADDRESS kofi.a70@example.org»;«EMAIL_ADDRESS lars71@example.org»'}]",
     ]);
 }
+
+#[test]
+fn quotes_within_quotes_are_not_opened_one_by_one() {
+    let value = format!("{}Trew{}", "' ".repeat(100_000), " '".repeat(100_000));
+    let json = serde_json::json!({ "last_name": value, "dob": "1981-01-02" }).to_string();
+    assert!(crate::marked::mask(&json).contains("[DATE_OF_BIRTH]"));
+}
