@@ -141,6 +141,19 @@ impl Hidden {
         self.has_unsaved() && self.memory.remembered.count() + self.unsaved.len() > MAX_HIDDEN
     }
 
+    /// Gives a phone number that a text only mentions to the person whose record had it in another form.
+    fn with_owners_of_number(&self, finding: &Finding, mut ownership: Ownership) -> Ownership {
+        let stands_alone = ownership.certain == 0 && ownership.all().len() == 1;
+        if stands_alone
+            && finding.data_type.name == "PHONE_NUMBER"
+            && let Some(earlier) = self.owners_of(&finding.value)
+            && !earlier.owners.contains(&ownership.all()[0])
+        {
+            earlier.owners.into_iter().for_each(|owner| ownership.add_owner(owner));
+        }
+        ownership
+    }
+
     /// Notes a value such as a city. Many people share it, so it has no owners.
     fn add_cell(&mut self, fingerprint: Fingerprint, data_type: &str) {
         if !self.has(&fingerprint, false) {
@@ -170,7 +183,7 @@ impl CallData {
         let Some(hidden) = &self.hidden else { return ownership };
         let is_owned = ownership != Ownership::default();
         if is_owned && finding.rule != REMEMBERED {
-            return ownership;
+            return hidden.with_owners_of_number(finding, ownership);
         }
         let Some(earlier) = hidden.owners_of(&finding.value) else {
             return if is_owned { ownership } else { hidden.memory.shared_ownership(finding) };

@@ -27,7 +27,10 @@ const MEASURES: [&str; 33] = [
     "json_type", "json_valid", "json_array_length", "age", "year", "month", "day", "extract", "date_part", "datediff", "date_diff", "timestampdiff",
     "julianday", "regexp_like", "starts_with", "over", "filter", "group", "exists",
 ];
-const JOINING: [&str; 4] = ["concat", "concat_ws", "printf", "format"];
+/// These make one text of their arguments. In an aggregated object, a column may give the members' names as well as their values.
+#[rustfmt::skip]
+const JOINING: [&str; 8] =
+    ["concat", "concat_ws", "printf", "format", "json_group_object", "json_object_agg", "jsonb_object_agg", "json_objectagg"];
 const TESTS: [&str; 13] =
     ["=", "<", ">", "~", "is", "like", "ilike", "glob", "regexp", "in", "between", "and", "or"];
 

@@ -372,6 +372,9 @@ impl<'d> Evidence<'d> {
         scan.run(Key::default(), "", &self.budget)?;
         let displaced = scan.displaced;
         self.keep_displaced(name, Key::default(), displaced);
+        if self.scratch.is_empty() && scope.enclosing.is_joined {
+            self.enclosed_value(scope, name);
+        }
         if self.scratch.is_empty() && plausible::full_name(name.text) && !places::names_place(name.text) {
             let person = &self.detector.builtin.person;
             let hit = Hit::new(0, name.text.len(), person, unlisted::CONFIDENCE, Basis::Surroundings);

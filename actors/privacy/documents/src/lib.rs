@@ -11,6 +11,7 @@ mod markup;
 pub mod multipart;
 pub mod passwd;
 pub mod php;
+pub mod redis;
 pub mod snapshot;
 mod writer;
 mod x12;

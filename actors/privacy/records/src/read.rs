@@ -322,6 +322,7 @@ fn read_printed<'t>(input: Input<'t, '_>, records: &mut Records<'t>) {
     dashes::read(input, records);
     side_by_side::read(input, records);
     redis::hashes(input, records);
+    aesp_documents::redis::commands(input, records);
     passwd::names(input, records);
 }
 

@@ -44,7 +44,7 @@ impl Ownership {
         [self.owners.as_slice(), self.erasers.as_slice()].concat()
     }
 
-    pub(super) fn add_owner(&mut self, subject: PrincipalId) {
+    pub(crate) fn add_owner(&mut self, subject: PrincipalId) {
         self.erasers.retain(|eraser| *eraser != subject);
         if !self.owners.contains(&subject) {
             self.owners.push(subject);

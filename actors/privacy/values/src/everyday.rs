@@ -26,6 +26,17 @@ const STAND_INS: &str = "account|admin|administrator|anon|anonymised|anonymized|
     order|orders|other|owner|patient|payment|pending|person|placeholder|private|product|redacted|recipient|removed|sales|sample|seller|sender|service|shop|\
     staff|store|student|supplier|support|system|team|temp|test|tester|testing|unassigned|undefined|unknown|unnamed|user|vendor|visitor|withheld";
 
+/// What the sentences of a letter begin with.
+const OPENERS: &str = "dear|hello|hallo|good|greetings|welcome|thank|thanks|please|your|you|our|this|that|these|there|here|they|what|when|\
+    with|from|happy|congratulations|sorry|reminder|regards|sincerely|yours|cheers|liebe|lieber|sehr|vielen|ihre|cher|chère|bonjour|merci|\
+    votre|hola|estimado|estimada|gracias";
+
+/// Returns whether a word of a masked value belongs to the sentence around a name, as `Dear` and `Thank` do in a letter that a query builds.
+pub fn is_of_sentence(value: &str, word: &str) -> bool {
+    static WORDS: LazyLock<AHashSet<&str>> = LazyLock::new(|| list(OPENERS).collect());
+    !value.ends_with(word) && WORDS.contains(word.to_lowercase().as_str())
+}
+
 /// Words in the names of teams, senders and reports, in headings, and of well-known vendors. Hardly anybody has one for a surname.
 const BUSINESS: &str = include_str!("business_words.txt");
 

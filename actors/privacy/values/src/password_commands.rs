@@ -12,7 +12,7 @@ use aesp_decode::{
 use crate::{defaults, plausible};
 
 /// Parts of the programs' names, and of the options that make a program read a password.
-pub const SIGNS: [&str; 20] = [
+pub const SIGNS: [&str; 21] = [
     "passwd",
     "newusers",
     "kinit",
@@ -29,6 +29,7 @@ pub const SIGNS: [&str; 20] = [
     "lftp ",
     "secret set ",
     "config set ",
+    "> auth ",
     "identified with ",
     "set password for ",
     "convertto-securestring ",
@@ -99,6 +100,18 @@ fn in_statement(text: &str, sign: usize) -> Option<Word<'_>> {
     Some(Word { text: &line[at..at + length], start: sign + at })
 }
 
+/// Returns the password of Redis's `AUTH`, if the end of a prompt such as `127.0.0.1:6379>` is at an offset.
+fn at_prompt(text: &str, sign: usize) -> Option<Word<'_>> {
+    let follows_port = text[..sign].ends_with(|last: char| last.is_ascii_digit() || last == ']');
+    if !text[sign..].starts_with('>') || !(follows_port || text[..sign].ends_with("redis")) {
+        return None;
+    }
+    match command(text, sign + 1).words[..] {
+        [_, password] | [_, _, password] => Some(password),
+        _ => None,
+    }
+}
+
 fn reads_input(sudo_option: &str) -> bool {
     sudo_option == "--stdin" || has_letter(sudo_option, 'S')
 }
@@ -137,6 +150,10 @@ impl<'t> Reader<'t> {
         let text = self.text;
         let window = &text[..text.floor_char_boundary(sign + COMMAND_BYTES)];
         if let Some(password) = in_statement(window, sign) {
+            self.given(password, Input::Passwords);
+            return sign;
+        }
+        if let Some(password) = at_prompt(window, sign) {
             self.given(password, Input::Passwords);
             return sign;
         }

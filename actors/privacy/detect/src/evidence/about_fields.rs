@@ -184,5 +184,5 @@ fn is_count(key: &str) -> bool {
 
 /// Returns whether a query's column is named by a call such as `json_object('address', address)`. Its value has keys of its own.
 fn builds_object(key: &str) -> bool {
-    key.ends_with(')') && key.to_ascii_lowercase().contains("_object(")
+    key.ends_with(')') && key.to_ascii_lowercase().replace("group_object(", "").contains("_object(")
 }

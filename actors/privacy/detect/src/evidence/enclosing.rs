@@ -18,6 +18,7 @@ use aesp_values::{
 
 use super::{Evidence, doubts::Kind, scope::Scope};
 use crate::{
+    Place,
     hit::{BY_KEY, Basis, Hit},
     rule_names,
 };
@@ -39,6 +40,8 @@ pub(super) struct Enclosing<'d> {
     /// Empty outside a field that has a form.
     rules: &'d [Arc<Rule>],
     is_certain: bool,
+    /// Whether a query has built the field from its column, which may then be any member's name or value.
+    pub(super) is_joined: bool,
     /// How many names lie between the field's key and the member's value.
     depth: u8,
     /// Whether the member may be, or list, a part of the field's value.
@@ -50,6 +53,9 @@ pub(super) struct Enclosing<'d> {
 impl<'d> Enclosing<'d> {
     /// Returns the field that a container is, if its type has a form.
     fn of(key: Key<'d>) -> Self {
+        if key.is_joined {
+            return Self { rules: key.rules, is_joined: true, ..Self::default() };
+        }
         let has_form = |rule: &Arc<Rule>| match rule.row.name {
             "DATE_OF_BIRTH" => true,
             // Only a postcode's key is certain.
@@ -97,7 +103,7 @@ impl<'d> Enclosing<'d> {
     }
 
     fn below(self, name: &str) -> Self {
-        if name.is_empty() || !self.is_some() {
+        if name.is_empty() || !self.is_some() || self.is_joined {
             return self;
         }
         let has_word = |listed: &[&str]| words(name).any(|word| is_among(listed, word));
@@ -112,7 +118,9 @@ impl<'d> Enclosing<'d> {
 
     /// Returns the rule whose form a value has.
     fn rule_of(self, value: &str) -> Option<&'d Rule> {
-        let rule = self.rules.iter().find(|rule| has_form(rule, value))?;
+        let is_text_of = |rule: &Rule| rule.row.shape.is_empty() && (rule.row.check)(value);
+        let rule =
+            self.rules.iter().find(|rule| has_form(rule, value) || (self.is_joined && is_text_of(rule)))?;
         let needs_length = rule.row.name == "PHONE_NUMBER" && !self.is_certain;
         (!needs_length || digits(value).len() >= MIN_UNCERTAIN_PHONE_DIGITS).then_some(rule)
     }
@@ -154,7 +162,8 @@ impl<'d> Evidence<'d> {
     pub(super) fn enclosed_value(&mut self, scope: &Scope<'d>, leaf: &Leaf<'_>) -> bool {
         let field = scope.enclosing;
         let value = leaf.text.trim_ascii();
-        let has_own_type = !scope.key.rules.is_empty()
+        let has_own_type = leaf.place != Place::Name
+            && !scope.key.rules.is_empty()
             && scope.key.role != Role::Person
             && !std::ptr::eq(scope.key.rules, field.rules);
         // Programs keep all kinds of numbers under such names.

@@ -356,6 +356,7 @@ impl<'d> Evidence<'d> {
             scope.map.enter(map);
         }
         scope.enclosing = self.enclosing(scope, outer, *member, self.marks > outer.marks_before);
+        scope.has_plain_name &= !scope.enclosing.is_joined;
         scope.is_place =
             scope.attribute & HOLDS_PLACES != 0 || (outer.is_place && scope.source == Source::Container);
         scope.holds_names =

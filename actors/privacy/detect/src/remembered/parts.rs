@@ -1,6 +1,9 @@
 //! The parts of a full name or a postal address, which later texts have alone.
 
-use aesp_values::{everyday::is_distinctive, given_names, names, places, postal};
+use aesp_values::{
+    everyday::{is_distinctive, is_of_sentence},
+    given_names, names, places, postal,
+};
 
 use super::PERSON;
 use crate::Finding;
@@ -16,7 +19,8 @@ pub(super) fn of(finding: &Finding) -> impl Iterator<Item = &str> {
             && finding.value.contains([' ', ',', '-', '^']);
         if is_whole { finding.value.as_str() } else { "" }
     };
-    let words = names::words(whole(PERSON)).filter(|word| word.len() < finding.value.len());
+    let is_part = |word: &&str| word.len() < finding.value.len() && !is_of_sentence(&finding.value, word);
+    let words = names::words(whole(PERSON)).filter(is_part);
     words.chain(postal::parts(whole("LOCATION")))
 }
 
@@ -35,5 +39,6 @@ pub(crate) fn is_telling_word(name: &str, word: &str) -> bool {
     (word.chars().count() >= MIN_NAME_LETTERS || given_names::has_given_name(word))
         && name.contains(word)
         && is_distinctive(word)
+        && !is_of_sentence(name, word)
         && !places::names_place(name)
 }

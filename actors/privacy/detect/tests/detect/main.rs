@@ -78,6 +78,7 @@ mod statement_logs;
 mod structures;
 mod tenants;
 mod texts_in_cells;
+mod transcripts;
 mod typeset;
 mod unkeyed;
 mod unlisted;

@@ -26,7 +26,6 @@ fn an_alias_is_found_however_it_is_written() {
         "CAST(last_name AS text) AS who",
         "last_name::text AS who",
         "group_concat(last_name, ', ') who",
-        "json_group_object(id, last_name) who",
         "max(last_name) FILTER (WHERE fax IS NULL) who",
         "first_value(last_name) OVER (PARTITION BY city ORDER BY id) AS who",
         "listagg(last_name, ',') WITHIN GROUP (ORDER BY id) who",
@@ -225,5 +224,20 @@ fn a_renamed_column_keeps_its_type_beside_a_weak_label_and_in_a_union() {
         let detector = builtin.with_aliases(&builtin.aliases_in(query));
         let json = serde_json::json!(answer).to_string();
         check_marked(&[&json], |json| mask_with(&detector, json, &Hints::default()));
+    }
+}
+
+#[test]
+fn an_aggregated_object_may_have_a_column_as_its_names_or_its_values() {
+    for (arguments, answer) in [
+        ("last_name, id", r#"{"m":{"«PERSON Trew»":1,"«PERSON Byron»":2}}"#),
+        ("id, last_name", r#"{"m":"{\"1\":\"«PERSON Trew»\"}"}"#),
+        ("id, dob", r#"{"m":{"1":"«DATE_OF_BIRTH 1981-01-02»"}}"#),
+        ("last_name, id", r#""[{'m': '«PERSON {\"Trew\":1}»'}]""#),
+    ] {
+        let builtin = Detector::builtin();
+        let query = format!("SELECT json_group_object({arguments}) m FROM c");
+        let detector = builtin.with_aliases(&builtin.aliases_in(&query));
+        check_marked(&[answer], |json| mask_with(&detector, json, &Hints::default()));
     }
 }

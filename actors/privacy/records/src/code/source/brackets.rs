@@ -29,6 +29,18 @@ fn is_searched(bytes: &[u8], opener: usize) -> bool {
     method.is_some_and(|method| SEARCHES.iter().any(|name| method.starts_with(name.as_bytes())))
 }
 
+/// Returns whether a text ends with a hash of Perl, so that a brace after it is a subscript: `$options{'key'}`, `$self->{'key'}`.
+fn ends_with_hash(before: &str) -> bool {
+    let name = callee(before, before.len());
+    before.ends_with("->") || (!name.is_empty() && before[..before.len() - name.len()].ends_with('$'))
+}
+
+/// Returns whether a text ends with a subscript that is a name, and no variable.
+fn is_only_item(text: &str, name: &str) -> bool {
+    let before = text.trim_end_matches(['}', '\'', '"', ' ']).strip_suffix(name);
+    before.is_some_and(|before| before.trim_end_matches(['\'', '"', ' ']).ends_with('{'))
+}
+
 impl<'t> Reader<'t, '_, '_> {
     pub(super) fn enter(&mut self, opener: usize) {
         if self.outer.len() == 4 * MAX_NESTING {
@@ -49,6 +61,7 @@ impl<'t> Reader<'t, '_, '_> {
             b')' if key == Some("auth") => frame.items = Items::Login,
             b')' if key.is_none() => frame.items = Items::Tuple,
             b']' if is_applied => frame.items = Items::Index,
+            b'}' if ends_with_hash(&text[..opener]) => frame.items = Items::Index,
             b']' if key.is_some() && is_searched(text.as_bytes(), opener) => key = None,
             // A block of statements, or one with a label as in Terraform.
             b'}' if key.is_none() || text[..opener].trim_ascii_end().ends_with(')') => {
@@ -155,7 +168,12 @@ impl<'t> Reader<'t, '_, '_> {
             .is_some_and(|name| ["lower", "upper", "trim"].iter().any(|one| name.eq_ignore_ascii_case(one)));
         clause.is_direct = false;
         clause.length += 1;
-        if inner.closer == b'}' {
+        if inner.closer == b'}' && inner.items == Items::Index {
+            clause.set_name(
+                inner.clause.name.filter(|name| is_only_item(&self.input.text[..end], name)),
+                false,
+            );
+        } else if inner.closer == b'}' {
             // C# gives a property its value after its accessors.
             let is_property = self.input.text[end..].starts_with(" = ");
             *clause = if is_property { *clause } else { Clause::default() };

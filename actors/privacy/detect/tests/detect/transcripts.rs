@@ -1,0 +1,38 @@
+//! What people and programs type at a server's prompt.
+
+use crate::{details::after, marked::check_texts};
+
+#[test]
+fn a_command_of_redis_gives_its_fields_keys() {
+    check_texts(&[
+        "1700000000.123456 [0 lua] \"HSET\" \"user:1\" \"last_name\" \"«PERSON Quarrie»\" \"password\" \"«PASSWORD Kx82 aabq»\"\n",
+        "redis> hmset user:1 first_name «PERSON Maren» plan gold dob «DATE_OF_BIRTH 1984-03-09»\nOK\n",
+        "redis-cli HSET user:1 last_name '«PERSON de Vries»' # a test\r\n",
+        "Use HSET to store last_name and first_name in a hash.\n",
+        "HSET key field value\n",
+    ]);
+}
+
+#[test]
+fn a_password_follows_auth_at_the_prompt_of_redis() {
+    check_texts(&[
+        "localhost:6379> AUTH «PASSWORD sunshine9»\nOK\n",
+        "localhost:6379[2]> auth app «PASSWORD Kx82aabq»\nOK\n",
+        "> auth failed twice\n",
+    ]);
+}
+
+#[test]
+fn a_subscript_of_perl_is_no_value() {
+    check_texts(&[
+        "use strict;\nmy $ftp = Net::FTP->new($host);\n$ftp->login(\"x\", $h{'key'});\n",
+        "use strict;\nmy $password = $self->{'secret_word'};\nmy $last_name = $row{'Nachname2'};\n",
+        "use strict;\n$kind{$password} = 'Plain2';\n$config{'password'} = '«PASSWORD Kx82aabq»';\n$self->{password} = '«PASSWORD Zq71bbcr»';\n",
+    ]);
+}
+
+#[test]
+fn the_words_around_a_name_in_a_letter_are_not_remembered() {
+    let later = after("full_name,plan\nDear Maren Quarrie,gold\n");
+    assert_eq!(later("Dear reader, Quarrie has left."), "Dear reader, [PERSON] has left.");
+}
