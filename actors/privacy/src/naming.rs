@@ -9,7 +9,7 @@ use aesp_storage::{Scan, Store, Transaction, encode};
 
 use crate::{
     pasted::kept_spelling,
-    subject::next_session,
+    subject::{has_data, next_session},
     tokens::{self, TokenRow},
     warnings::is_full_name,
 };
@@ -123,13 +123,19 @@ impl SubjectName {
     /// Checks that an export or an erasure of this name, whose id is `subject`, would be a person's.
     ///
     /// # Errors
-    /// `INVALID_REQUEST` for a token of a value that is no identifier; the store's.
+    /// `INVALID_REQUEST` for a token of a value that is no identifier, or an address amid other text; the store's.
     pub async fn check_identifies(
         &self,
         store: &Store,
         tenant: TenantId,
         subject: PrincipalId,
+        now: Timestamp,
     ) -> Result<(), Error> {
+        let named = self.identifier.trim();
+        if named.contains('@') && has_other_text(named) && !has_data(store, tenant, subject, now).await? {
+            return Err(Error::invalid("the subject is not an e-mail address alone, so it names nobody")
+                .remedy("give one address, without a name, brackets or mailto:"));
+        }
         let Some(token) = &self.token else { return Ok(()) };
         if has_session(store, tenant, subject).await? {
             return Ok(());

@@ -29,7 +29,9 @@ pub(crate) struct NameWords(BTreeSet<String>);
 
 impl NameWords {
     pub(crate) fn of<'a>(parts: impl IntoIterator<Item = &'a str>) -> Self {
-        let words = parts.into_iter().flat_map(|part| part.split(|letter: char| !letter.is_alphabetic()));
+        // A file that was read in the wrong character set has U+FFFD, or signs such as the `¼` of `MÃ¼ller`, for its letters.
+        let is_in_word = |sign: char| sign.is_alphabetic() || matches!(sign, '\u{fffd}' | '¡'..='¿');
+        let words = parts.into_iter().flat_map(|part| part.split(move |sign| !is_in_word(sign)));
         Self(words.filter(|word| word.chars().count() > 1).map(str::to_lowercase).collect())
     }
 

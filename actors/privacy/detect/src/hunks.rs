@@ -1,5 +1,7 @@
 //! What a diff leaves out: the lines between its hunks, and the end of the line that git repeats in a hunk's heading.
 
+mod settings;
+
 use std::{
     collections::{BTreeMap, BTreeSet},
     ops::Range,
@@ -10,6 +12,7 @@ use aesp_values::{
     plausible,
 };
 
+pub(crate) use self::settings::beside_hidden;
 use crate::{
     Finding,
     hit::{BY_KEY, Basis, Hit},

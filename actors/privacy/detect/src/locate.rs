@@ -205,6 +205,8 @@ impl<'d> Locate<'d> {
         if !self.scratch.is_empty() && !self.main.evidence.layout.passages.is_empty() {
             self.scratch.extend(hunks::cut_cells(leaf.text, &self.scratch));
             self.scratch.sort_by_key(|hit| hit.start);
+            self.scratch.extend(hunks::beside_hidden(&self.detector.keys, leaf.text, &self.scratch));
+            self.scratch.sort_by_key(|hit| hit.start);
         }
         Ok(())
     }

@@ -268,8 +268,8 @@ async fn a_hold_that_would_protect_nothing_is_refused() {
         let subject = fixture.subject(&name.identifier).await;
         let checked = name.check_can_be_held(&fixture.store, TENANT, subject).await;
         assert_eq!(checked.is_ok(), can_be_held, "{named}");
-        let checked = name.check_identifies(&fixture.store, TENANT, subject).await;
-        assert_eq!(checked.is_err(), named.starts_with("<PERSON_"), "{named}");
+        let checked = name.check_identifies(&fixture.store, TENANT, subject, fixture.clock.now()).await;
+        assert_eq!(checked.is_ok(), can_be_held || named == "Ada Byron", "{named}");
     }
 }
 

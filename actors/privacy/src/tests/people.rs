@@ -535,3 +535,13 @@ async fn an_address_in_the_note_of_a_row_without_one_takes_nothing_of_that_row()
         assert!(!exported(&fixture, ADA).await.contains(&"1970-02-02".to_owned()), "{rows}");
     }
 }
+
+#[tokio::test]
+async fn a_name_that_lost_its_accents_is_the_same_persons() {
+    let fixture = Fixture::new().await;
+    for (first, last) in [("Jürgen", "Müller"), ("J\u{fffd}rgen", "M\u{fffd}ller"), ("JÃ¼rgen", "MÃ¼ller")]
+    {
+        fixture.tokenized(SESSION, &json!({ "first_name": first, "last_name": last, "email": ADA })).await;
+    }
+    assert!(fixture.is_one_person(ADA, ADA).await);
+}

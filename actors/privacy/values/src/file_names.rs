@@ -10,7 +10,8 @@ use crate::patterns::list;
 pub const STEM_BYTES: usize = 128;
 const FILE_NAME_BYTES: usize = 64;
 const MAX_EXTENSION_BYTES: usize = 4;
-const EXTENSIONS: &str = "pdf|doc|docx|odt|rtf|txt|md|csv|xls|xlsx|ods|ppt|pptx|jpg|jpeg|png|gif|heic|tif|tiff|eml|msg|vcf|ics|zip|mp3|mp4|json|xml|html";
+const EXTENSIONS: &str = "pdf|doc|docx|odt|rtf|txt|md|csv|xls|xlsx|ods|ppt|pptx|jpg|jpeg|png|gif|heic|tif|tiff|eml|msg|vcf|ics|zip|mp3|mp4|json|xml|html|\
+    tsv|log|wav|mov|webp";
 
 /// Returns the file names in a text, without their extensions.
 pub fn stems(text: &str) -> impl Iterator<Item = Range<usize>> {

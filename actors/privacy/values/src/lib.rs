@@ -41,6 +41,7 @@ pub mod places;
 pub mod plausible;
 pub mod postal;
 pub mod private_keys;
+pub mod settings;
 pub mod source_code;
 pub mod speakers;
 pub mod surroundings;

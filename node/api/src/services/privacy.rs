@@ -40,7 +40,7 @@ impl Privacy {
     ) -> Result<(Erasure, Erased), Error> {
         let base = &self.base;
         let tenant = granted.tenant();
-        name.check_identifies(&base.store, tenant, subject).await?;
+        name.check_identifies(&base.store, tenant, subject, base.clock.now()).await?;
         // An erased event's charge can't be rolled up any more.
         aesp_cost::caught_up(&base.store, tenant).await?;
         let holds = aesp_session::check_holds(&base.store, tenant, subject).await?;

@@ -15,7 +15,7 @@ pub(super) const PERSONS: &str = "customer|user|author|committer|owner|person|pe
     approved by|referred by|next of kin|sales rep|salesperson|emergency contact|nurse|recruiter|reports to|card owner|card member|\
     submitter|remitter|counterparty|consignee|addressee|debtor|creditor|ship to|bill to|sold to|deliver to|\
     maintainer|project lead|team lead|submitted by|booked by|watcher|nok|mgr|apologies|absentee|attn|chairperson|chaired by|requested by|\
-    caller|volunteer|claimant|homeowner|leaseholder|interviewee|athlete|taxpayer|trainee|apprentice|registrant|\
+    attending|surgeon|clinician|seen by|caller|volunteer|claimant|homeowner|leaseholder|interviewee|athlete|taxpayer|trainee|apprentice|registrant|\
     prepared by|checked by|written by|handled by|reported by|reviewed by|tested by|acked by|suggested by|authored by|signed off by|\
     closed by|entered by|completed by|authorised by|authorized by|witnessed by";
 
@@ -26,7 +26,7 @@ const GROUPS: &str = "team|group|department|list|application";
 const THIRD_PARTIES: &str = "owner|manager|supervisor|assignee|assigned to|created by|updated by|modified by|approved by|signed by|\
     submitted by|referred by|reports to|creator|approver|reviewer|reporter|emergency|emergency contact|next of kin|doctor|physician|nurse|sales rep|\
     salesperson|rep|representative|agent|advisor|adviser|recruiter|referrer|assistant|spouse|guardian|mother|father|teacher|\
-    guarantor|insured|watcher|nok|mgr|\
+    guarantor|insured|watcher|nok|mgr|attending|surgeon|clinician|seen by|\
     prepared by|checked by|written by|handled by|reported by|reviewed by|tested by|acked by|suggested by|authored by|signed off by|\
     closed by|entered by|completed by|authorised by|authorized by|witnessed by";
 
@@ -91,7 +91,7 @@ const HARMLESS: &str = "mem addr|mem address|memory address|base addr|base addre
     virtual address|load address|return addr|bind addr|bind address|listen addr|listen address|line no|line num|line number|\
     cells|alloc cell|new cell|font candidate|font family name|user agent|sns|cps|test pass|tests pass|first pass|second pass|last pass|render pass|compute pass|boarding pass|\
     high pass|low pass|band pass|proxy pass|fastcgi pass|uwsgi pass|grpc pass|by pass|magic cookie|syn cookie|existing secret|auth0|\
-    enum member|struct member|sheet candidate|release candidate|prüfnummer|abrufnummer|aufrufnummer";
+    enclaveapi|enum member|struct member|sheet candidate|release candidate|prüfnummer|abrufnummer|aufrufnummer";
 
 /// Adds the words, and then the translations of all words and fields.
 pub fn add_words(keys: &mut Keys) {

@@ -52,6 +52,8 @@ pub(super) fn is_certain(hit: &Hit<'_>, value: &str, form: Form) -> bool {
         _ if hit.basis == Basis::Form => {
             hit.confidence >= WELL_FORMED && (data_type.identifies || data_type.is_secret())
         }
+        // Under a key that a tenant lists, `none` says something, but only there.
+        _ if !is_person && !plausible::present(value) => false,
         // A month's name says nothing elsewhere.
         _ if data_type.name == "DATE_OF_BIRTH" && !plausible::has_digit(value) => false,
         // A weak key is a guess, unless the value confirms it.

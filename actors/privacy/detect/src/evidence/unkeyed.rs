@@ -5,7 +5,7 @@ use std::ops::Range;
 use aesp_data_types::keys::Key;
 use aesp_decode::{folding::Folded, json::Leaf, mime};
 use aesp_records::{Event, Form};
-use aesp_values::{diffs, named_lines, passwords, postal, speakers};
+use aesp_values::{diffs, named_lines, passwords, postal, settings, speakers};
 
 use super::{Evidence, addressees, headless};
 use crate::{
@@ -80,6 +80,8 @@ impl<'d> Evidence<'d> {
         }
         self.add_found("PASSWORD", BY_KEY, diffs::cut_passwords(string.text));
         self.add_found("PASSWORD", BY_KEY, diffs::nameless_values(string.text, &passages));
+        let listed = passages.iter().skip(1).flat_map(|passage| settings::passwords_in(string.text, passage));
+        self.add_found("PASSWORD", BY_KEY, listed);
         let in_input = |span: &Range<usize>| string.in_input(span.start)..string.in_input(span.end);
         self.layout.passages.extend(passages.iter().map(in_input));
     }

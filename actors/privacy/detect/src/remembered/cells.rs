@@ -43,7 +43,12 @@ impl Remembered {
             && BY_HEADING.contains(&finding.rule);
         // A day or a month alone equals too many ids and counts.
         let is_small_number = finding.value.len() <= 2 && plausible::has_digit(&finding.value);
-        if is_cell && is_common && !is_small_number { self.marked(&finding.value) } else { None }
+        let is_absent = finding.data_type.name != PERSON && !plausible::present(&finding.value);
+        if is_cell && is_common && !is_small_number && !is_absent {
+            self.marked(&finding.value)
+        } else {
+            None
+        }
     }
 
     /// Returns the fingerprints of a finding's column, and of those parts of a name or an address that are remembered as cells.

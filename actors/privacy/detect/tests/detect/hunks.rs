@@ -1,6 +1,6 @@
 //! Diffs leave out lines, and cut the one in a hunk's heading.
 
-use crate::marked::check_texts;
+use crate::{details::after, marked::check_texts};
 
 /// Returns a diff whose heading has a line, padded at `§` to the length at which git cuts.
 fn diff(file: &str, cut_line: &str, lines: &str) -> String {
@@ -87,4 +87,45 @@ fn a_notebooks_table_is_read_in_a_diff_and_an_excerpt() {
     ];
     let added = lines.map(|line| format!("+{line}\n")).concat();
     check_texts(&[&lines.join("\n"), &format!("--- a/n.ipynb\n+++ b/n.ipynb\n@@ -9,0 +10,5 @@\n{added}")]);
+}
+
+#[test]
+fn a_value_that_replaces_a_hidden_one_or_stands_among_such_is_masked() {
+    let later = after(
+        "[api_keys]\nbilling = \"f1bbcdcbfa53e0a8\"\nsearch = \"2e2ac13ef8e8d8d2\"\nmaps = \"6a99b4b1f77dd0fc\"\n",
+    );
+    for (lines, expected) in [
+        (
+            "-maps = \"81af155173f23d1e\"\n+maps = \"6a99b4b1f77dd0fc\"\n",
+            "-maps = \"[SECRET]\"\n+maps = \"[SECRET]\"\n",
+        ),
+        ("-  maps: 6a99b4b1f77dd0fc\n+  maps: 81af155173f23d1e\n", "-  maps: [SECRET]\n+  maps: [SECRET]\n"),
+        (
+            " \"f1bbcdcbfa53e0a8\",\n \"2e2ac13ef8e8d8d2\",\n+\"81af155173f23d1e\"\n",
+            " \"[SECRET]\",\n \"[SECRET]\",\n+\"[SECRET]\"\n",
+        ),
+        (
+            "-maps = \"6a99b4b1f77dd0fc\"\n+maps = load_key2(name)\n",
+            "-maps = \"[SECRET]\"\n+maps = load_key2(name)\n",
+        ),
+        (
+            "-maps = \"6a99b4b1f77dd0fc\"\n+maps = \"${MAPS_KEY_2}\"\n",
+            "-maps = \"[SECRET]\"\n+maps = \"${MAPS_KEY_2}\"\n",
+        ),
+        (
+            " maps = \"6a99b4b1f77dd0fc\"\n+zone = \"europe-west3-a\"\n",
+            " maps = \"[SECRET]\"\n+zone = \"europe-west3-a\"\n",
+        ),
+    ] {
+        let heading = "--- a/keys\n+++ b/keys\n@@ -4,2 +4,2 @@\n";
+        assert_eq!(later(&format!("{heading}{lines}")), format!("{heading}{expected}"));
+    }
+}
+
+#[test]
+fn strong_passwords_side_by_side_need_no_section() {
+    check_texts(&[
+        "--- a/a.yml\n+++ b/a.yml\n@@ -6,3 +6,3 @@ smtp:\n     u4: «PASSWORD Xk4dkso!a»\n-    u5: «PASSWORD Pq7#mmzr2»\n+    u5: «PASSWORD Zz7dkso$a»\n     u6: «PASSWORD Rr9qpwoTb»\n",
+        "--- a/a.yml\n+++ b/a.yml\n@@ -6,3 +6,3 @@ jobs:\n     a: Build2024Linux\n-    b: Build2024Win64\n+    b: Build2025Win64\n",
+    ]);
 }

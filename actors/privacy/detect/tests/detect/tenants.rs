@@ -75,3 +75,12 @@ fn every_value_under_a_listed_key_counts() {
     }
     assert_eq!(detector.scan(br#"{"hba1c": 6.5}"#, &Hints::default()).unwrap().len(), 1);
 }
+
+#[test]
+fn a_word_for_no_value_counts_only_under_its_listed_key() {
+    let detector = Detector::with_types(r#"[{"name": "OWN", "fields": ["diagnosis"]}]"#).unwrap();
+    let json = r#"[{"diagnosis":"none","note":"none of it"},{"diagnosis":"unknown","note":"cause unknown"}]"#;
+    let expected =
+        r#"[{"diagnosis":"[OWN]","note":"none of it"},{"diagnosis":"[OWN]","note":"cause unknown"}]"#;
+    assert_eq!(mask_with(&detector, json, &Hints::default()), expected);
+}

@@ -100,3 +100,12 @@ fn a_host_and_a_client_with_an_unusual_name_are_people() {
         "Parent Name,Email\n«PERSON Anna Bank»,«EMAIL_ADDRESS p1@example.org»\n",
     ]);
 }
+
+#[test]
+fn a_person_may_be_a_p_of_xml_or_a_wards_doctor() {
+    check_texts(&[
+        "<people><p name=\"«PERSON Ngozi Adeyemi»\"><email>«EMAIL_ADDRESS s82@example.org»</email></p></people>",
+        "Patient,Room,Attending\n«PERSON Marit Oldenkamp»,12,«PERSON Dr. Quandt»\n",
+        "Table,Attending\n4,Maybe\n",
+    ]);
+}

@@ -319,9 +319,12 @@ impl<'t> Elements<'_, 't, '_> {
         let is_own_field = |name: &'t str| {
             !name.contains('-') && self.html_attribute(name).is_some_and(|key| self.writer.is_field(key))
         };
+        let is_field_element =
+            |child: usize| tree.nodes[child].kind == Kind::Data && is_own_field(tree.nodes[child].name());
         let is_data = node.kind == Kind::Data
             || (matches!(node.kind, Kind::Item | Kind::Inline)
-                && tree.attributes(node).iter().any(|attribute| is_own_field(attribute.name)));
+                && (tree.attributes(node).iter().any(|attribute| is_own_field(attribute.name))
+                    || tree.elements(member.index).any(is_field_element)));
         let mut members = Vec::new();
         for attribute in tree.attributes(node).iter().filter(|attribute| !is_binding(attribute.name)) {
             let key = local_name(attribute.name);

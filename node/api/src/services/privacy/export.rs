@@ -27,7 +27,7 @@ impl Privacy {
     async fn exported_subject(&self, tenant: TenantId, named: &str) -> Result<PrincipalId, Error> {
         let name = SubjectName::resolve(&self.base.store, tenant, named, self.base.clock.now()).await?;
         let subject = self.base.subject_id(tenant, &name).await?;
-        name.check_identifies(&self.base.store, tenant, subject).await?;
+        name.check_identifies(&self.base.store, tenant, subject, self.base.clock.now()).await?;
         Ok(subject)
     }
 
