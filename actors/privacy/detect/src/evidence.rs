@@ -33,7 +33,6 @@ mod titles;
 mod translations;
 mod typed_records;
 mod unkeyed;
-mod unlisted;
 mod values;
 
 use std::{
@@ -42,7 +41,7 @@ use std::{
     sync::Arc,
 };
 
-use aesp_data_types::keys::Key;
+use aesp_data_types::{keys::Key, unlisted};
 use aesp_decode::json::{Extent, Leaf, Member, Scalar, Shift, Step, Visitor, walk};
 use aesp_fingerprint::whole_number;
 use aesp_records::Escapes;

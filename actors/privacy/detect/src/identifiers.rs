@@ -4,7 +4,7 @@ use std::cell::OnceCell;
 
 use aesp_decode::words::{run_end, run_start};
 use aesp_records::is_program;
-use aesp_values::file_names;
+use aesp_values::{artifacts, file_names};
 use ahash::AHashSet;
 
 use crate::{hit::Hit, rule_names};
@@ -34,6 +34,12 @@ impl<'t> Identifiers<'t> {
             return false;
         }
         let place = Surroundings::of(self.text, hit);
+        if artifacts::has_word(place.line, word) && !place.is_file_name() {
+            if word.starts_with(char::is_lowercase) {
+                self.words.get_or_insert_default().insert(word);
+            }
+            return true;
+        }
         if !place.is_used(word) || place.is_file_name() || (place.is_text() && !place.is_constant(word)) {
             return false;
         }
@@ -60,6 +66,8 @@ impl<'t> Identifiers<'t> {
 
 struct Surroundings<'t> {
     near: &'t str,
+    /// The line up to the hit.
+    line: &'t str,
     /// The line up to the identifier.
     before: &'t str,
     identifier: &'t str,
@@ -76,7 +84,8 @@ impl<'t> Surroundings<'t> {
         let before = text[from..start].rsplit('\n').next().unwrap_or_default();
         // A closing tag of JSX begins no comment.
         let before = before.strip_suffix('/').filter(|rest| rest.ends_with('<')).unwrap_or(before);
-        Self { near: &near[from..], before, identifier: &text[start..end], after: &near[end..] }
+        let line = text[from..hit.start].rsplit('\n').next().unwrap_or_default();
+        Self { near: &near[from..], line, before, identifier: &text[start..end], after: &near[end..] }
     }
 
     fn is_used(&self, word: &str) -> bool {

@@ -406,16 +406,21 @@ async fn an_erasure_reaches_a_later_record_with_her_name_and_her_national_number
 }
 
 #[tokio::test]
-async fn her_export_has_the_national_form_of_her_number_from_a_later_text() {
+async fn her_export_and_her_hold_cover_the_national_form_of_her_number_in_a_later_text() {
     let fixture = Fixture::new().await;
     let values = HiddenValues::default();
     let customer = json!({ "name": "Ida Kolbe", "email": "ik@example.org", "phone": "+44 20 7946 0123" });
     answer(&fixture, &values, &customer, Action::Tokenize).await;
     let ticket = json!({ "text": "Ticket 7: Ida Kolbe called from 020 7946 0123 about a refund." });
-    answer(&fixture, &values, &ticket, Action::Tokenize).await;
+    let seen = answer(&fixture, &values, &ticket, Action::Tokenize).await;
 
     let subject = fixture.subject("ik@example.org").await;
     let found = fixture.store.run(move |tx| Box::pin(tokens_of(tx, TENANT, SESSION, subject, None))).await;
     let doubtful = Vec::from_iter(found.unwrap().doubtful.into_iter().map(|one| one.value));
     assert!(doubtful.iter().any(|value| value == "020 7946 0123"), "{doubtful:?}");
+
+    fixture.hold("ik@example.org").await;
+    fixture.erase("020 7946 0123").await.unwrap();
+    let restored = fixture.restored(SESSION, seen.to_string().as_bytes()).await.unwrap();
+    assert_eq!(restored, ticket);
 }

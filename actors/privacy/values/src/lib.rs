@@ -10,6 +10,7 @@
 //! | secrets | [`credentials`], [`private_keys`], [`headers`], [`defaults`], [`passwords`], [`passphrases`], [`password_commands`], [`continued`], [`diffs`] |
 //! | what only names, describes or hides a value | [`source_code`], [`captions`], [`translations`], [`validation`], [`masks`] |
 
+pub mod artifacts;
 pub mod captions;
 pub mod checksums;
 pub mod continued;

@@ -24,6 +24,8 @@ const MAX_JOB_BYTES: usize = 80;
 const MAX_LEVEL: usize = 6;
 const CARD_ENDS: [&str; 10] =
     ["</div", "</li", "</section", "</article", "</td", "<h1", "<h2", "<h3", "<h4", "<h5"];
+/// What follows a label in HTML.
+const LABEL_ENDS: [&str; 5] = [":", "</dt", "</th", "</label", "</td><td"];
 /// What stands between a person's name and her own details.
 #[rustfmt::skip]
 const SUBHEADINGS: [&str; 10] = [
@@ -247,13 +249,13 @@ fn heading_above(text: &str, identifier: &Hit<'_>) -> Option<Title> {
     };
     let end = before.rmatch_indices("</").map(|(end, _)| end).find(is_title)?;
     let name = content(end).filter(is_name)?;
-    let first_label = match before[end..].find(':') {
+    let first_label = match LABEL_ENDS.iter().filter_map(|sign| before[end..].find(sign)).min() {
         Some(colon) => end + colon,
         None if is_heading_end(&before[end..]) => return None,
         None => end,
     };
-    let title =
-        Title::new(text, floor + name.start..floor + end, Style::Plain, floor + first_label, identifier);
+    let style = if is_heading_end(&before[end..]) { Style::Heading } else { Style::Plain };
+    let title = Title::new(text, floor + name.start..floor + end, style, floor + first_label, identifier);
     (title.is_confirmed || title.may_be_name(text, identifier)).then_some(title)
 }
 
@@ -309,6 +311,9 @@ fn has_part_of(name: &str, address: &str) -> bool {
 fn has_birth_date(below: &str) -> bool {
     let section =
         below[..below.floor_char_boundary(MAX_DISTANCE_BYTES)].split("\n#").next().unwrap_or_default();
-    let mut labels = section.lines().filter_map(|line| Some(line.split_once(':')?.0));
+    let card = section.split("<h").next().unwrap_or_default();
+    let label_end =
+        |line: &str| line.find(':').max(LABEL_ENDS[1..].iter().filter_map(|tag| line.rfind(tag)).max());
+    let mut labels = card.lines().filter_map(|line| Some(&line[..label_end(line)?]));
     labels.any(|label| ["birth", "born", "dob", "geburt"].iter().any(|word| unlisted::has_word(label, word)))
 }

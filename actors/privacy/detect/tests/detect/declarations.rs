@@ -142,3 +142,21 @@ fn a_clients_town_and_surname_are_no_programs() {
         "{\"driver\": {\"last\": \"«PERSON Trewin»\"}}",
     ]);
 }
+
+#[test]
+fn a_hidden_name_stays_in_the_name_of_a_package_an_image_or_a_time_zone() {
+    let later =
+        after("last_name,email\nJackson,a@example.org\nJenkins,b@example.org\nLondon,c@example.org\n");
+    for text in [
+        "<groupId>com.fasterxml.jackson.core</groupId>\n<artifactId>jackson-databind</artifactId>\n",
+        "implementation 'com.fasterxml.jackson.core:jackson-databind:2.17.0'\n",
+        "ci:\n  image: jenkins/jenkins:lts\n  TZ: Europe/London\n",
+    ] {
+        assert_eq!(later(text), text);
+    }
+    assert_eq!(
+        later("home: /home/jackson/\nimage: Jenkins.png\n"),
+        "home: /home/[PERSON]/\nimage: [PERSON].png\n"
+    );
+    assert_eq!(later("image: photos/jackson.png\n"), "image: photos/[PERSON].png\n");
+}

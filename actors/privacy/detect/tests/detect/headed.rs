@@ -33,3 +33,12 @@ fn a_surname_after_a_title_is_hidden_in_the_result_that_has_the_full_name() {
 fn a_spreadsheet_s_mark_hides_no_postcode() {
     check_texts(&["Zip,Plan\n«LOCATION 'SW1A 1AA»,gold\n"]);
 }
+
+#[test]
+fn a_heading_of_html_names_the_list_or_table_below_it() {
+    check_texts(&[
+        "<h3>«PERSON Thandiwe Dlamini»</h3>\n<dl><dt>Phone</dt><dd>«PHONE_NUMBER +44 20 7946 0010»</dd><dt>Email</dt><dd>«EMAIL_ADDRESS u0@example.org»</dd><dt>Date of birth</dt><dd>«DATE_OF_BIRTH 1981-03-10»</dd></dl>\n",
+        "<h2>«PERSON Ann Trew»</h2><table><tr><th>Email</th><td>«EMAIL_ADDRESS u0@example.org»</td></tr></table>",
+        "<h2>Customer Service</h2><dl><dt>Email</dt><dd>«EMAIL_ADDRESS help@example.org»</dd></dl>",
+    ]);
+}

@@ -3,13 +3,15 @@
 //! Products and places are capitalised too. So besides an identifier in its record, a value needs a key that asks for a name, a common given
 //! name, or a mail address that spells it. Without an identifier, most of its column needs common given names.
 
-use aesp_data_types::{
+use aesp_values::{given_names::has_given_name, key_nouns, key_words::next_word, names, places, plausible};
+
+use crate::{
     keys::{Keys, MAX_KEY_BYTES, Role},
     rule::is_among,
 };
-use aesp_values::{given_names::has_given_name, key_nouns, key_words::next_word, names, places, plausible};
 
-pub(super) const CONFIDENCE: f32 = 0.85;
+/// That of a name under such a key.
+pub const CONFIDENCE: f32 = 0.85;
 const MAX_BYTES: usize = 64;
 const MAX_WORDS: usize = 5;
 /// `emp_last` is a surname, and `seen_last` a day.
@@ -26,25 +28,25 @@ const AMBIGUOUS_WORDS: [&str; 6] = ["agent", "provider", "account", "supplier", 
 
 /// What speaks for a value being a person's name.
 #[derive(Clone, Copy, PartialEq, Eq)]
-pub(super) struct Candidate {
+pub struct Candidate {
     /// Whether its key is `… name` or a role.
-    pub(super) is_asked_for: bool,
+    pub is_asked_for: bool,
     /// Whether it has a common given name, or its record's address spells it.
-    pub(super) is_confirmed: bool,
+    pub is_confirmed: bool,
     /// Whether it has no word of a business or a place.
-    pub(super) is_alike: bool,
+    pub is_alike: bool,
 }
 
 /// Rules out most values at their first bytes.
 #[inline]
-pub(super) fn may_be_name(value: &str) -> bool {
+pub fn may_be_name(value: &str) -> bool {
     value.len() <= MAX_BYTES
         && value.starts_with(char::is_uppercase)
         && !value.bytes().any(|byte| byte.is_ascii_digit() || byte == b'_')
 }
 
 /// Returns whether a single word may be a candidate under a key.
-pub(super) fn says_name(key: &str) -> bool {
+pub fn says_name(key: &str) -> bool {
     has_word(key, "name") || owner_of_half(key).is_some()
 }
 
@@ -58,19 +60,20 @@ fn owner_of_half(key: &str) -> Option<&str> {
     (rest.is_empty() && is_among(&["first", "last"], half)).then_some(owner)
 }
 
+/// Returns whether a key has a word, in any letter case and also inside a longer one.
 #[inline]
-pub(super) fn has_word(key: &str, word: &str) -> bool {
+pub fn has_word(key: &str, word: &str) -> bool {
     key.as_bytes().windows(word.len()).any(|part| part.eq_ignore_ascii_case(word.as_bytes()))
 }
 
 /// Returns whether a value shows that a key such as `first` is short for a first name, and not a page or a station.
-pub(super) fn is_first_name(key: &str, value: &str) -> bool {
+pub fn is_first_name(key: &str, value: &str) -> bool {
     is_among(&["first", "given"], key) && may_be_name(value) && has_given_name(value)
 }
 
 impl Candidate {
     /// Returns nothing if the value hasn't a name's form, or the key names a thing.
-    pub(super) fn of(keys: &Keys, key: &str, value: &str) -> Option<Self> {
+    pub fn of(keys: &Keys, key: &str, value: &str) -> Option<Self> {
         let is_full = value.contains(' ') || names::is_inverted_without_space(value);
         let says_name = says_name(key);
         let is_relative = is_among(
@@ -105,7 +108,8 @@ impl Candidate {
     }
 }
 
-pub(super) fn is_about_thing(key: &str) -> bool {
+/// Returns whether a key names a thing: `Product Name`, `Name of school`.
+pub fn is_about_thing(key: &str) -> bool {
     key.len() > MAX_KEY_BYTES || telling_word(key).is_some_and(|word| key_nouns::is_thing(&word))
 }
 
@@ -118,7 +122,7 @@ fn telling_word(key: &str) -> Option<String> {
 
 /// What the candidates of one column have shown.
 #[derive(Default)]
-pub(super) struct Tally {
+pub struct Tally {
     cells: usize,
     /// The cells in a person's record.
     personal: usize,
@@ -127,18 +131,21 @@ pub(super) struct Tally {
 }
 
 impl Tally {
-    pub(super) fn count(&mut self, candidate: Candidate, is_personal: bool) {
+    /// Adds a cell. `is_personal` says that its record is a person's.
+    pub fn count(&mut self, candidate: Candidate, is_personal: bool) {
         self.cells += 1;
         self.personal += usize::from(is_personal);
         self.confirmed += usize::from(candidate.is_confirmed && candidate.is_alike);
         self.alike += usize::from(candidate.is_alike);
     }
 
-    pub(super) fn confirm(&mut self) {
+    /// Notes that one of its cells is a name in another column.
+    pub fn confirm(&mut self) {
         self.confirmed += 1;
     }
 
-    pub(super) fn takes(&self, candidate: Candidate, is_personal: bool) -> bool {
+    /// Returns whether one of the column's cells is a name.
+    pub fn takes(&self, candidate: Candidate, is_personal: bool) -> bool {
         let is_of_people =
             3 * self.confirmed >= self.cells || (candidate.is_asked_for && 3 * self.alike >= 2 * self.cells);
         let is_of_common_names = self.confirmed >= MIN_COMMON_NAMES && 3 * self.confirmed >= 2 * self.cells;
