@@ -15,6 +15,7 @@ use crate::{
 /// The words after which a list of columns begins, and those before which it ends.
 const OPENERS: [&str; 2] = ["select", "returning"];
 const CLOSERS: [&str; 7] = ["from", "into", "where", "union", "except", "intersect", "limit"];
+const COUNTS: [&str; 6] = ["count", "sum", "total", "avg", "length", "len"];
 const MODIFIERS: [&str; 2] = ["distinct", "all"];
 
 /// A column of a query's result.
@@ -24,7 +25,7 @@ pub struct Alias<'q> {
     pub name: &'q str,
     /// The columns whose values it shows.
     pub columns: Vec<&'q str>,
-    /// Whether it counts rows.
+    /// Whether it counts rows or characters.
     pub is_count: bool,
     /// Whether it joins its columns to each other or to strings.
     pub is_joined: bool,
@@ -69,8 +70,7 @@ impl Item {
         let source = self.expression.start..if is_renamed { self.expression.end } else { self.last.end };
         let Shown { mut columns, is_joined } = Shown::by(&query[source.clone()]);
         columns.extend(keys.shown_by(query, source));
-        let is_count =
-            expression.split_once('(').is_some_and(|(function, _)| is_among(&["count", "sum"], function));
+        let is_count = expression.split_once('(').is_some_and(|(function, _)| is_among(&COUNTS, function));
         let name = if is_renamed || is_column { name } else { whole };
         Alias { name, columns, is_count, is_joined }
     }

@@ -33,7 +33,7 @@ enum Meaning {
     Participant,
 }
 
-const PROPERTIES: [(&str, Meaning); 24] = [
+const PROPERTIES: [(&str, Meaning); 30] = [
     ("BEGIN", Meaning::Begin),
     ("END", Meaning::End),
     ("N", Meaning::Components(&NAME)),
@@ -54,6 +54,12 @@ const PROPERTIES: [(&str, Meaning); 24] = [
     ("X-ABRELATEDNAMES", Meaning::Whole("spouse_full_name")),
     ("X-SPOUSE", Meaning::Whole("spouse_full_name")),
     ("X-MS-SPOUSE", Meaning::Whole("spouse_full_name")),
+    ("X-EVOLUTION-SPOUSE", Meaning::Whole("spouse_full_name")),
+    ("X-KADDRESSBOOK-X-SPOUSESNAME", Meaning::Whole("spouse_full_name")),
+    ("X-ASSISTANT", Meaning::Whole("assistant_full_name")),
+    ("X-MS-ASSISTANT", Meaning::Whole("assistant_full_name")),
+    ("X-EVOLUTION-ASSISTANT", Meaning::Whole("assistant_full_name")),
+    ("X-MS-CHILD", Meaning::Whole("child_full_name")),
     ("X-MS-TEL", Meaning::Whole("phone")),
     ("CONTACT", Meaning::Contact),
     ("ATTENDEE", Meaning::Participant),

@@ -1,4 +1,4 @@
-//! Reads markup, contacts, calendars, mail, HL7 and X12 as records with keys. `aesp-records` calls it beside its other readers.
+//! Reads markup, contacts, calendars, mail, HL7, X12 and TOON as records with keys. `aesp-records` calls it beside its other readers.
 //!
 //! The public modules read the output of one program each.
 
@@ -13,6 +13,7 @@ pub mod passwd;
 pub mod php;
 pub mod redis;
 pub mod snapshot;
+mod toon;
 mod writer;
 mod x12;
 
@@ -35,6 +36,7 @@ pub fn read<'t>(input: Input<'t, '_>, records: &mut Records<'t>) -> Vec<Range<us
     if memchr3(b'<', b':', b'|', part).is_none() && memchr3(b';', b'^', b'\\', part).is_none() {
         return Vec::new();
     }
+    toon::read(&mut writer, range.clone());
     markup::read(&mut writer, range.clone());
     cards::read(&mut writer, range.clone());
     mail::read(&mut writer, range.clone());

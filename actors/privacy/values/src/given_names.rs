@@ -16,10 +16,10 @@ const MIN_LETTERS: usize = 3;
 const GIVEN_NAMES: &str = include_str!("given_names.txt");
 /// Frequent given names that are English words too, but that programs rarely give to a variable.
 #[rustfmt::skip]
-const ALSO_WORDS: [&str; 36] = [
+const ALSO_WORDS: [&str; 48] = [
     "mark", "will", "grace", "rose", "frank", "jack", "hope", "joy", "dawn", "may", "april", "june", "rob", "sue", "guy", "holly", "ivy", "lily",
     "daisy", "amber", "faith", "victor", "chase", "drew", "dean", "glen", "cliff", "carol", "heather", "hazel", "olive", "robin", "sandy", "penny",
-    "nick", "bob",
+    "nick", "bob", "bill", "ruby", "grant", "don", "art", "jan", "jun", "miles", "rich", "summer", "dale", "august",
 ];
 
 static GIVEN: LazyLock<AHashSet<&str>> = LazyLock::new(|| GIVEN_NAMES.split_ascii_whitespace().collect());

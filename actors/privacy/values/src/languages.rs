@@ -24,7 +24,7 @@ pub static TRANSLATIONS: &[(&str, &str)] = &[
         出生年月|生日|생년월일|생일"),
     ("street", "Straße|Straße und Hausnummer|Straße Hausnummer|Anschrift|Adresszeile|Adresszusatz|Postfach|rue|boîte postale|\
         complément d'adresse|calle|calle y número|domicilio|apartado postal|rua|logradouro|morada|caixa postal|casella postale|straat|\
-        straatnaam|postbus|ulica|gatuadress|gateadresse|katuosoite|ulice|utca|strada|οδός|sokak|cadde|улица|вулиця|住所|番地|街道|\
+        straatnaam|postbus|ulica|gatuadress|gateadresse|katuosoite|lähiosoite|ulice|utca|strada|οδός|sokak|cadde|улица|вулиця|住所|番地|街道|\
         详细地址|住址"),
     ("address", "Adresse|Adressen|adresse postale|dirección|dirección postal|endereço|indirizzo|adres|adres zamieszkania|adress|osoite|adresa|bydliště|bydlisko|\
         lakcím|διεύθυνση|adresi|адрес|адрес проживания|адрес регистрации|адреса|地址|주소"),

@@ -14,7 +14,7 @@ pub(super) const PERSONS: &str = "customer|user|author|committer|owner|person|pe
     requester|approver|creator|created by|updated by|signed by|resident|insured|guarantor|borrower|visitor|supervisor|assigned to|modified by|\
     approved by|referred by|next of kin|sales rep|salesperson|emergency contact|nurse|recruiter|reports to|card owner|card member|\
     submitter|remitter|counterparty|consignee|addressee|debtor|creditor|ship to|bill to|sold to|deliver to|\
-    maintainer|project lead|team lead|submitted by|booked by|watcher|nok|mgr|apologies|absentee|attn|chairperson|chaired by|requested by|\
+    maintainer|contributor|project lead|team lead|submitted by|booked by|watcher|nok|mgr|apologies|absentee|attn|chairperson|chaired by|requested by|\
     attending|surgeon|clinician|seen by|caller|volunteer|claimant|homeowner|leaseholder|interviewee|athlete|taxpayer|trainee|apprentice|registrant|\
     prepared by|checked by|written by|handled by|reported by|reviewed by|tested by|acked by|suggested by|authored by|signed off by|\
     closed by|entered by|completed by|authorised by|authorized by|witnessed by";

@@ -16,7 +16,7 @@ use super::{
     Evidence,
     aliases::Aliased,
     attributes, below_things, certainty, document_numbers,
-    goods::{self, Orders},
+    goods::{self, Orders, OwnName},
     scope::{
         ADDRESS, COUNTED, HOLDS_NAMES, NAMED, OF_OBJECT, OF_PERSON, OF_PLACE, PAIR, PERSONAL, PERSONAL_KEY,
         PERSONAL_NULL, SUPPLIED, Scope, THING,
@@ -139,6 +139,7 @@ pub(super) struct Doubts<'d> {
     earlier_address: String,
     /// Whether no order has had that address yet.
     is_address_new: bool,
+    pub(super) own_name: OwnName,
     orders: BTreeMap<u64, Orders>,
     /// The names in orders, which count unless their column turns out to list goods.
     in_orders: Vec<Doubt<'d>>,
@@ -188,14 +189,20 @@ impl<'d> Doubts<'d> {
             && (doubt.kind == Kind::Place || (doubt.kind == Kind::FullName && self.may_be_addressee(doubt)))
     }
 
+    fn may_be_goods(&self, doubt: &Doubt<'d>) -> bool {
+        let is_beside_address = self.is_address_new && doubt.shows & PERSONAL != 0;
+        matches!(doubt.kind, Kind::FullName | Kind::Name) && (doubt.shows & THING != 0 || is_beside_address)
+    }
+
     fn add_order(&mut self, doubt: Doubt<'d>) {
-        self.orders.entry(doubt.column).or_default().has_supplier |=
-            doubt.shows & SUPPLIED != 0 && self.earlier_address.is_empty();
+        let orders = self.orders.entry(doubt.column).or_default();
+        let name = &self.values[doubt.value.clone()];
+        orders.has_things |= doubt.shows & THING != 0;
+        orders.has_supplier |=
+            orders.has_things && doubt.shows & SUPPLIED != 0 && self.earlier_address.is_empty();
         if take(&mut self.is_address_new) {
-            self.orders
-                .entry(doubt.column)
-                .or_default()
-                .add([&self.earlier_address, &self.address], &self.values[doubt.value.clone()]);
+            orders.add([&self.earlier_address, &self.address], name);
+            orders.beside_own_name += usize::from(self.own_name.excludes(name));
         }
         self.in_orders.push(doubt);
     }
@@ -390,8 +397,7 @@ impl<'d> Evidence<'d> {
             self.doubts.count(&doubt, counts);
             if counts && doubt.kind == Kind::Login {
                 self.accept(&doubt, rule_names::PARENT);
-            } else if counts && record.shows & THING != 0 && matches!(doubt.kind, Kind::FullName | Kind::Name)
-            {
+            } else if counts && self.doubts.may_be_goods(&doubt) {
                 self.doubts.add_order(doubt);
             } else if counts && doubt.kind.is_plausible() {
                 self.accept(&doubt, rule_names::RECORD);

@@ -1,6 +1,6 @@
 //! Tells the products in a list of orders from its buyers, and firms from people, where the column is only called `name`.
 
-use aesp_values::{everyday, given_names, places};
+use aesp_values::{everyday, given_names, mailbox::Mailbox, places};
 use ahash::AHashMap;
 
 use super::{
@@ -9,7 +9,10 @@ use super::{
     unlisted::has_word,
 };
 
-/// The names of one column that stand beside an e-mail address and a member such as `price`.
+/// Without a price beside them, so many names must change before they are taken for goods.
+const MIN_CHANGES: usize = 2;
+
+/// The names of one column that stand beside an e-mail address.
 #[derive(Default)]
 pub(super) struct Orders {
     /// By the hash of a row's addresses, that of their latest name's last word.
@@ -19,8 +22,31 @@ pub(super) struct Orders {
     changes: usize,
     /// The names that have a common given name, or that their address spells.
     people: usize,
+    /// Whether a row has a member such as `price`.
+    pub(super) has_things: bool,
+    /// The rows whose person has another name, in fields of her own.
+    pub(super) beside_own_name: usize,
     /// Whether a row's only address is its supplier's.
     pub(super) has_supplier: bool,
+}
+
+/// The last two halves of a name that keys such as `first_name` have given, since the last `name`.
+#[derive(Default)]
+pub(super) struct OwnName([String; 2]);
+
+impl OwnName {
+    pub(super) fn note(&mut self, half: &str) {
+        self.0.swap(0, 1);
+        half.clone_into(&mut self.0[1]);
+    }
+
+    /// Returns whether a record's `name` has neither half, and isn't the same name in another script. Forgets the halves.
+    pub(super) fn excludes(&mut self, name: &str) -> bool {
+        let lacks = |half: &String| !half.is_empty() && half.is_ascii() && !has_word(name, half);
+        let is_other = self.0.iter().all(lacks) && name.contains(|sign: char| sign.is_ascii_alphabetic());
+        self.0.iter_mut().for_each(String::clear);
+        is_other
+    }
 }
 
 pub(super) fn names_supplier(key: &str) -> bool {
@@ -52,13 +78,18 @@ impl Orders {
             self.repeats += 1;
             self.changes += usize::from(earlier != surname);
         }
+        // Several people write from an office's address.
+        let is_shared =
+            !self.has_things && Mailbox::of(addresses[1]).is_some_and(|mailbox| mailbox.is_role());
         let is_spelled = addresses.iter().any(|address| given_names::spells(address, name));
-        self.people += usize::from(given_names::has_given_name(name) || is_spelled);
+        self.people += usize::from(given_names::has_given_name(name) || is_spelled || is_shared);
     }
 
-    /// Returns whether the names mostly change under one address or stand beside a supplier's, and hardly any reads as a person's.
+    /// Returns whether hardly any name reads as a person's, and they mostly change under one address, or stand beside a supplier's address
+    /// or the person's own name.
     pub(super) fn are_goods(&self) -> bool {
-        (self.has_supplier || 2 * self.changes > self.repeats)
-            && 10 * self.people < self.surnames.len() + self.repeats
+        let rows = self.surnames.len() + self.repeats;
+        let change = 2 * self.changes > self.repeats && (self.has_things || self.changes >= MIN_CHANGES);
+        (self.has_supplier || change || 2 * self.beside_own_name > rows) && 10 * self.people < rows
     }
 }

@@ -211,10 +211,12 @@ fn title_above(text: &str, identifier: &Hit<'_>) -> Option<Title> {
     unconfirmed
 }
 
-/// Returns where a line has the sign after its label. A drawer of Org mode, such as `:PROPERTIES:`, is none.
+/// Returns where a line, or a row of two cells, has the sign after its label. A drawer of Org mode, such as `:PROPERTIES:`, is none.
 fn label_end(line: &str) -> Option<usize> {
     let word = line.find(char::is_alphanumeric)?;
-    let end = word + line[word..].find([':', '='])?;
+    let bars = if line.ends_with('\n') { 3 } else { 2 };
+    let is_field = line.starts_with('|') && line.matches('|').count() == bars;
+    let end = word + line[word..].find(|sign| matches!(sign, ':' | '=') || (is_field && sign == '|'))?;
     (!is_drawer(line)).then_some(end)
 }
 
@@ -312,8 +314,8 @@ fn has_birth_date(below: &str) -> bool {
     let section =
         below[..below.floor_char_boundary(MAX_DISTANCE_BYTES)].split("\n#").next().unwrap_or_default();
     let card = section.split("<h").next().unwrap_or_default();
-    let label_end =
-        |line: &str| line.find(':').max(LABEL_ENDS[1..].iter().filter_map(|tag| line.rfind(tag)).max());
-    let mut labels = card.lines().filter_map(|line| Some(&line[..label_end(line)?]));
+    let last_tag = |line: &str| LABEL_ENDS[1..].iter().filter_map(|tag| line.rfind(tag)).max();
+    let mut labels =
+        card.split_inclusive('\n').filter_map(|line| Some(&line[..label_end(line).max(last_tag(line))?]));
     labels.any(|label| ["birth", "born", "dob", "geburt"].iter().any(|word| unlisted::has_word(label, word)))
 }

@@ -160,3 +160,12 @@ fn a_hidden_name_stays_in_the_name_of_a_package_an_image_or_a_time_zone() {
     );
     assert_eq!(later("image: photos/jackson.png\n"), "image: photos/[PERSON].png\n");
 }
+
+#[test]
+fn two_everyday_names_are_hidden_as_a_login() {
+    let later = after("first_name,last_name\nBill,Young\n");
+    assert_eq!(
+        later("Accepted key for bill.young, a young bill"),
+        "Accepted key for [PERSON].[PERSON], a young bill"
+    );
+}

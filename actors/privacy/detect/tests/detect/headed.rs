@@ -42,3 +42,11 @@ fn a_heading_of_html_names_the_list_or_table_below_it() {
         "<h2>Customer Service</h2><dl><dt>Email</dt><dd>«EMAIL_ADDRESS help@example.org»</dd></dl>",
     ]);
 }
+
+#[test]
+fn a_heading_of_markdown_names_the_table_of_fields_below_it() {
+    check_texts(&[
+        "## «PERSON Sarah Oldenkamp»\n\n| Field | Value |\n|---|---|\n| Plan | gold |\n| Email | «EMAIL_ADDRESS u1@example.org» |\n",
+        "## Sarah Lake\n\n| Site | Plan | Email |\n|---|---|---|\n| North | gold | «EMAIL_ADDRESS u1@example.org» |\n",
+    ]);
+}

@@ -118,6 +118,7 @@ fn each_item_of_a_printed_list_is_a_finding() {
 #[test]
 fn a_count_that_is_named_after_its_column_is_a_count() {
     assert_eq!(aliases("SELECT count(zip) AS zip, count(*) n FROM c"), ["zip=count_zip"]);
+    assert_eq!(aliases("SELECT avg(length(zip)) zip FROM c"), ["zip=count_zip"]);
     assert_eq!(aliases("SELECT count(*) zip FROM c UNION SELECT zip FROM c"), [""; 0]);
 }
 

@@ -36,3 +36,12 @@ fn the_words_around_a_name_in_a_letter_are_not_remembered() {
     let later = after("full_name,plan\nDear Maren Quarrie,gold\n");
     assert_eq!(later("Dear reader, Quarrie has left."), "Dear reader, [PERSON] has left.");
 }
+
+#[test]
+fn a_table_of_toon_has_the_keys_of_its_header() {
+    check_texts(&[
+        "users[2]{id,first_name,last_name,password}:\n  1,«PERSON Marit»,«PERSON Oldenkamp»,«PASSWORD sunshine»\n  2,«PERSON Xiadani»,\"«PERSON Quennell, Jr.»\",null\ntotal: 2\n",
+        "teams[1]:\n  - members[1|]{last_name|plan}:\n      «PERSON Oldenkamp»|Gold\n    label: Support Desk\n",
+        "[1]{dob,plan}:\n  «DATE_OF_BIRTH 1984-03-09»,gold",
+    ]);
+}

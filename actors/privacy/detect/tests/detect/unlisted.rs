@@ -109,3 +109,23 @@ fn a_person_may_be_a_p_of_xml_or_a_wards_doctor() {
         "Table,Attending\n4,Maybe\n",
     ]);
 }
+
+#[test]
+fn a_name_column_of_things_needs_no_price() {
+    check_texts(&[
+        "email,name\n«EMAIL_ADDRESS dm7@example.org»,Advanced Python\n«EMAIL_ADDRESS dm7@example.org»,Linear Algebra\n«EMAIL_ADDRESS dm7@example.org»,Organic Chemistry\n",
+        "first_name,last_name,email,name\n«PERSON Ngozi»,«PERSON Adeyemi»,«EMAIL_ADDRESS u1@example.org»,Linear Algebra\n",
+        "first_name,last_name,email,name\n«PERSON Xiadani»,«PERSON Quennell»,«EMAIL_ADDRESS u1@example.org»,«PERSON Xia Quennell»\n",
+        "email,name\n«EMAIL_ADDRESS u7@example.org»,«PERSON Xiadani Quennell»\n«EMAIL_ADDRESS u7@example.org»,«PERSON Itzel Quennell»\n«EMAIL_ADDRESS u7@example.org»,«PERSON Yaretzi Toxqui»\n",
+        "email,name\n«EMAIL_ADDRESS office@example.org»,«PERSON Xiadani Quennell»\n«EMAIL_ADDRESS office@example.org»,«PERSON Itzel Coyotl»\n«EMAIL_ADDRESS office@example.org»,«PERSON Yaretzi Toxqui»\n",
+    ]);
+}
+
+#[test]
+fn relatives_and_contributors_have_keys_of_their_own() {
+    check_texts(&[
+        "BEGIN:VCARD\nX-EVOLUTION-SPOUSE:«PERSON Maria»\nX-MS-ASSISTANT:«PERSON Jenny»\nEND:VCARD\n",
+        "{\"name\":\"x\",\"contributors\":[\"«PERSON Sarah Oldenkamp»\"]}",
+        "REDIS_PW=«PASSWORD marmalade»\n",
+    ]);
+}
