@@ -1,12 +1,13 @@
 //! Finds the names that a query of SQL gives to its columns: `SELECT c.last_name AS who`.
 
 mod attributes;
+mod tables;
 
 use std::{mem::replace, ops::Range};
 
 use aesp_records::is_among;
 
-use self::attributes::PickedKeys;
+use self::{attributes::PickedKeys, tables::Tables};
 use crate::{
     expressions::{MAX_BYTES, OBJECTS, Shown},
     sql_tokens::{Tokens, is_in_name},
@@ -25,10 +26,18 @@ pub struct Alias<'q> {
     pub name: &'q str,
     /// The columns whose values it shows.
     pub columns: Vec<&'q str>,
+    /// The table of its column, if it is a column alone and the query shows that.
+    pub table: Option<&'q str>,
     /// Whether it counts rows or characters.
     pub is_count: bool,
     /// Whether it joins its columns to each other or to strings.
     pub is_joined: bool,
+}
+
+/// What a query says about its columns outside their lists.
+struct Sources<'q> {
+    tables: Tables<'q>,
+    keys: PickedKeys<'q>,
 }
 
 /// An item of a list of columns, as far as it has been read.
@@ -53,7 +62,7 @@ impl Item {
     }
 
     /// Returns its name in the result, and the columns that it shows.
-    fn column<'q>(self, query: &'q str, keys: &PickedKeys<'q>) -> Alias<'q> {
+    fn column<'q>(self, query: &'q str, sources: &Sources<'q>) -> Alias<'q> {
         let whole = &query[self.expression.start..self.last.end];
         if whole.len() > MAX_BYTES || is_phrase(&query[self.expression.clone()]) {
             return Alias::default();
@@ -69,10 +78,12 @@ impl Item {
         let is_column = has_name && (expression.is_empty() || expression.ends_with('.'));
         let source = self.expression.start..if is_renamed { self.expression.end } else { self.last.end };
         let Shown { mut columns, is_joined } = Shown::by(&query[source.clone()]);
-        columns.extend(keys.shown_by(query, source));
+        let is_plain = !query[source.clone()].contains(['(', ' ']);
+        let table = if is_plain { sources.tables.of_column(&query[source.clone()]) } else { None };
+        columns.extend(sources.keys.shown_by(query, source));
         let is_count = expression.split_once('(').is_some_and(|(function, _)| is_among(&COUNTS, function));
         let name = if is_renamed || is_column { name } else { whole };
-        Alias { name, columns, is_count, is_joined }
+        Alias { name, columns, table, is_count, is_joined }
     }
 }
 
@@ -94,8 +105,8 @@ struct Query<'q> {
 }
 
 impl<'q> Query<'q> {
-    fn end_item(&mut self, query: &'q str, keys: &PickedKeys<'q>) -> Option<Alias<'q>> {
-        let alias = self.item.take()?.column(query, keys);
+    fn end_item(&mut self, query: &'q str, sources: &Sources<'q>) -> Option<Alias<'q>> {
+        let alias = self.item.take()?.column(query, sources);
         if !self.has_names {
             self.names.truncate(self.position);
             self.names.push(alias.name);
@@ -132,6 +143,7 @@ fn members_in(query: &str) -> Vec<Alias<'_>> {
                 members.push(Alias {
                     name: query[name..value - 1].trim().trim_matches(['\'', '"']),
                     columns,
+                    table: None,
                     is_count: false,
                     is_joined,
                 });
@@ -151,7 +163,7 @@ fn members_in(query: &str) -> Vec<Alias<'_>> {
 /// Returns the named columns of a query and its subqueries. Any other text has none. Time is linear.
 #[must_use]
 pub fn aliases_in(query: &str) -> Vec<Alias<'_>> {
-    let keys = PickedKeys::of(query);
+    let sources = Sources { tables: Tables::of(query), keys: PickedKeys::of(query) };
     let mut aliases = Vec::new();
     let mut open = Query::default();
     let mut outer = Vec::new();
@@ -160,7 +172,7 @@ pub fn aliases_in(query: &str) -> Vec<Alias<'_>> {
         let begins_list = is_among(&OPENERS, word);
         let begins_item = begins_list || (word == "," && open.item.is_some());
         if begins_item || matches!(word, ")" | ";") || is_among(&CLOSERS, word) {
-            aliases.extend(open.end_item(query, &keys));
+            aliases.extend(open.end_item(query, &sources));
         }
         if word == ")" {
             open = outer.pop().unwrap_or_default();
@@ -184,7 +196,7 @@ pub fn aliases_in(query: &str) -> Vec<Alias<'_>> {
             _ => open.has_names |= word.eq_ignore_ascii_case("union"),
         }
     }
-    aliases.extend(open.end_item(query, &keys));
+    aliases.extend(open.end_item(query, &sources));
     aliases.extend(members_in(query));
     aliases
 }

@@ -2,7 +2,10 @@
 
 use std::collections::BTreeMap;
 
-use aesp_decode::{aliases::aliases_in, expressions::shown_by_heading};
+use aesp_decode::{
+    aliases::{Alias, aliases_in},
+    expressions::shown_by_heading,
+};
 
 use super::{Key, Keys, Role};
 use crate::{rule::is_among, unusual::needs_digit};
@@ -14,6 +17,20 @@ const MAX_RENAMINGS: usize = 4;
 const ENVELOPE: [&str; 14] = [
     "type", "text", "content", "structuredcontent", "resource", "uri", "mimetype", "blob", "result", "results", "data", "rows", "columns", "fields",
 ];
+
+/// Tables of people, in the singular.
+#[rustfmt::skip]
+const PEOPLE: [&str; 16] = [
+    "customer", "user", "employee", "patient", "person", "people", "contact", "member", "student", "guest", "staff", "passenger", "applicant",
+    "candidate", "teacher", "doctor",
+];
+
+/// Returns whether a column is the `name` in a table of people.
+fn is_name_of_person(alias: &Alias<'_>) -> bool {
+    let is_of_people = |table: &str| is_among(&PEOPLE, table.strip_suffix(['s', 'S']).unwrap_or(table));
+    matches!(alias.columns[..], [column] if column.eq_ignore_ascii_case("name"))
+        && alias.table.is_some_and(is_of_people)
+}
 
 /// Orders the columns of an expression. The values of the later ones are found by their form too, so the first gives the key.
 fn distinctness(key: &Key<'_>) -> (bool, bool, bool) {
@@ -44,7 +61,8 @@ impl Keys {
                 let own = || self.is_sensitive(column).then(|| (*column).to_owned());
                 found.get(&column.to_lowercase()).cloned().or_else(own)
             });
-            let column = self.combined(columns.collect(), alias.is_joined);
+            let full_name = is_name_of_person(alias).then(|| "full_name".to_owned());
+            let column = self.combined(columns.collect(), alias.is_joined).or(full_name);
             // Each `SELECT` of a `UNION` may put another type under one name.
             let column = match (found.remove(&name), column) {
                 (Some(earlier), Some(later)) if self.differ(&earlier, &later) => {

@@ -191,7 +191,8 @@ impl<'d> Doubts<'d> {
 
     fn may_be_goods(&self, doubt: &Doubt<'d>) -> bool {
         let is_beside_address = self.is_address_new && doubt.shows & PERSONAL != 0;
-        matches!(doubt.kind, Kind::FullName | Kind::Name) && (doubt.shows & THING != 0 || is_beside_address)
+        matches!(doubt.kind, Kind::FullName | Kind::Name)
+            && (doubt.shows & (THING | NAMED) != 0 || is_beside_address)
     }
 
     fn add_order(&mut self, doubt: Doubt<'d>) {
@@ -200,10 +201,10 @@ impl<'d> Doubts<'d> {
         orders.has_things |= doubt.shows & THING != 0;
         orders.has_supplier |=
             orders.has_things && doubt.shows & SUPPLIED != 0 && self.earlier_address.is_empty();
-        if take(&mut self.is_address_new) {
-            orders.add([&self.earlier_address, &self.address], name);
-            orders.beside_own_name += usize::from(self.own_name.excludes(name));
-        }
+        let has_address = take(&mut self.is_address_new);
+        let addresses = if has_address { [self.earlier_address.as_str(), &self.address] } else { [""; 2] };
+        orders.add(addresses, name);
+        orders.beside_own_name += usize::from(self.own_name.excludes(name) && doubt.shows & NAMED != 0);
         self.in_orders.push(doubt);
     }
 

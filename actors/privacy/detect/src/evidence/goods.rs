@@ -1,7 +1,7 @@
 //! Tells the products in a list of orders from its buyers, and firms from people, where the column is only called `name`.
 
 use aesp_values::{everyday, given_names, mailbox::Mailbox, places};
-use ahash::AHashMap;
+use ahash::{AHashMap, AHashSet};
 
 use super::{
     names::HASHER,
@@ -11,10 +11,16 @@ use super::{
 
 /// Without a price beside them, so many names must change before they are taken for goods.
 const MIN_CHANGES: usize = 2;
+/// A word that so many people share on average is a category, such as a genre.
+const MIN_PEOPLE_PER_CATEGORY: usize = 3;
 
-/// The names of one column that stand beside an e-mail address.
+/// The names of one column that stand beside an e-mail address or another name.
 #[derive(Default)]
 pub(super) struct Orders {
+    rows: usize,
+    /// The names of one word, and their hashes.
+    single_words: usize,
+    different_words: AHashSet<u64>,
     /// By the hash of a row's addresses, that of their latest name's last word.
     surnames: AHashMap<u64, u64>,
     /// The further rows of an address, and those of them with another last word.
@@ -42,7 +48,8 @@ impl OwnName {
 
     /// Returns whether a record's `name` has neither half, and isn't the same name in another script. Forgets the halves.
     pub(super) fn excludes(&mut self, name: &str) -> bool {
-        let lacks = |half: &String| !half.is_empty() && half.is_ascii() && !has_word(name, half);
+        let lacks =
+            |half: &String| half.contains(|sign: char| sign.is_ascii_alphabetic()) && !has_word(name, half);
         let is_other = self.0.iter().all(lacks) && name.contains(|sign: char| sign.is_ascii_alphabetic());
         self.0.iter_mut().for_each(String::clear);
         is_other
@@ -72,9 +79,17 @@ fn owns_domain(name: &str, address: &str) -> bool {
 }
 
 impl Orders {
+    /// Adds a row. Its addresses are empty if it has none of its own.
     pub(super) fn add(&mut self, addresses: [&str; 2], name: &str) {
+        self.rows += 1;
+        if !name.contains(' ') {
+            self.single_words += 1;
+            self.different_words.insert(HASHER.hash_one(name));
+        }
         let surname = HASHER.hash_one(name.rsplit(' ').next().unwrap_or(name).to_lowercase());
-        if let Some(earlier) = self.surnames.insert(HASHER.hash_one(addresses), surname) {
+        if !addresses[1].is_empty()
+            && let Some(earlier) = self.surnames.insert(HASHER.hash_one(addresses), surname)
+        {
             self.repeats += 1;
             self.changes += usize::from(earlier != surname);
         }
@@ -85,11 +100,14 @@ impl Orders {
         self.people += usize::from(given_names::has_given_name(name) || is_spelled || is_shared);
     }
 
-    /// Returns whether hardly any name reads as a person's, and they mostly change under one address, or stand beside a supplier's address
-    /// or the person's own name.
+    /// Returns whether hardly any name reads as a person's, and the rows show that they are something else's.
     pub(super) fn are_goods(&self) -> bool {
-        let rows = self.surnames.len() + self.repeats;
-        let change = 2 * self.changes > self.repeats && (self.has_things || self.changes >= MIN_CHANGES);
-        (self.has_supplier || change || 2 * self.beside_own_name > rows) && 10 * self.people < rows
+        let are_changing =
+            2 * self.changes > self.repeats && (self.has_things || self.changes >= MIN_CHANGES);
+        let are_categories = 2 * self.single_words > self.rows
+            && MIN_PEOPLE_PER_CATEGORY * self.different_words.len() <= self.surnames.len();
+        let are_beside_own_names = 2 * self.beside_own_name > self.rows;
+        (self.has_supplier || are_changing || are_categories || are_beside_own_names)
+            && 10 * self.people < self.rows
     }
 }

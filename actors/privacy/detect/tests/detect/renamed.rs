@@ -242,3 +242,20 @@ fn an_aggregated_object_may_have_a_column_as_its_names_or_its_values() {
         check_marked(&[answer], |json| mask_with(&detector, json, &Hints::default()));
     }
 }
+
+#[test]
+fn the_name_in_a_table_of_people_is_a_persons() {
+    for (query, expected) in [
+        ("SELECT name FROM customers", &["name=full_name"][..]),
+        (
+            "SELECT u.name AS who, p.name FROM public.users AS u JOIN products p ON p.owner = u.id",
+            &["who=full_name"],
+        ),
+        ("SELECT \"Patient\".\"Name\" n FROM ward JOIN \"Patient\" USING (id)", &["n=full_name"]),
+        ("SELECT name FROM products JOIN users ON users.id = owner", &[]),
+        ("SELECT count(name) n FROM users", &[]),
+        ("SELECT name FROM sqlite_master", &[]),
+    ] {
+        assert_eq!(aliases(query), expected, "{query}");
+    }
+}

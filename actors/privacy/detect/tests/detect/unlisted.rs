@@ -129,3 +129,12 @@ fn relatives_and_contributors_have_keys_of_their_own() {
         "REDIS_PW=«PASSWORD marmalade»\n",
     ]);
 }
+
+#[test]
+fn a_name_column_may_have_titles_or_categories() {
+    check_texts(&[
+        "first_name,last_name,name\n«PERSON Leonie»,«PERSON Köhler»,Restless and Wild\n«PERSON Leonie»,«PERSON Köhler»,Evil Walks\n",
+        "email,name\n«EMAIL_ADDRESS u1@example.org»,Rock\n«EMAIL_ADDRESS u2@example.org»,Rock\n«EMAIL_ADDRESS u3@example.org»,Rock\n",
+        "{\"a\":{\"first_name\":\"«PERSON Leonie»\",\"last_name\":\"«PERSON Köhler»\"},\"b\":{\"name\":\"«PERSON Xiadani Toxqui»\",\"email\":\"«EMAIL_ADDRESS u1@example.org»\"}}",
+    ]);
+}

@@ -1,0 +1,49 @@
+//! Finds the table that a query takes a column from.
+
+use aesp_records::is_among;
+
+use crate::sql_tokens::{Tokens, is_in_name};
+
+/// So many tables of a query are compared with each of its columns.
+const MAX_TABLES: usize = 64;
+
+struct Table<'q> {
+    name: &'q str,
+    /// The word after its name, which may be a keyword.
+    alias: &'q str,
+}
+
+pub(super) struct Tables<'q>(Vec<Table<'q>>);
+
+impl<'q> Tables<'q> {
+    pub(super) fn of(query: &'q str) -> Self {
+        let words = Vec::from_iter(Tokens { query, at: 0 }.map(|token| unquoted(&query[token])));
+        let starts = (0..words.len()).filter(|at| is_among(&["from", "join"], words[*at]));
+        Self(starts.take(MAX_TABLES).filter_map(|at| table(&words[at + 1..])).collect())
+    }
+
+    /// Returns the table of a column that is written as `c.name`, or as `name` in a query of one table.
+    pub(super) fn of_column(&self, column: &str) -> Option<&'q str> {
+        let table = match (column.rsplit_once('.'), &self.0[..]) {
+            (Some((qualifier, _)), tables) => {
+                let is_named = |name: &str| name.eq_ignore_ascii_case(unquoted(qualifier));
+                tables.iter().find(|table| is_named(table.alias) || is_named(table.name))?
+            }
+            (None, [only]) => only,
+            (None, _) => return None,
+        };
+        Some(table.name)
+    }
+}
+
+fn unquoted(word: &str) -> &str {
+    word.trim_matches(['"', '`', '[', ']'])
+}
+
+/// Returns the table that some tokens begin with, without its schema.
+fn table<'q>(words: &[&'q str]) -> Option<Table<'q>> {
+    let words = if words.get(1) == Some(&".") { &words[2..] } else { words };
+    let (name, rest) = words.split_first().filter(|(name, _)| name.starts_with(is_in_name))?;
+    let alias = rest.iter().find(|word| !word.eq_ignore_ascii_case("as")).copied().unwrap_or_default();
+    Some(Table { name, alias })
+}
