@@ -1,6 +1,6 @@
 //! What whoever answers a subject's request should know before relying on the answer. Pure.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 use aesp_detect::{Detector, phones::split_country_code};
 use aesp_proto::v1::{ExportDataSubjectResponse, SubjectReview};
@@ -93,7 +93,11 @@ pub fn erasure_warnings(named: &str, statement: &Value) -> Vec<String> {
     }
     let reversible = statement["still_reversible"].as_array().into_iter().flatten();
     let (unlinked, linked): (Vec<_>, Vec<_>) = reversible.partition(|entry| entry["reason"] == "unlinked");
-    warnings.extend(linked.into_iter().map(reversible_warning));
+    let mut by_reason = BTreeMap::<_, Vec<_>>::new();
+    for entry in linked {
+        by_reason.entry(entry["reason"].as_str()).or_default().push(entry);
+    }
+    warnings.extend(by_reason.iter().map(|(reason, entries)| reversible_warning(*reason, entries)));
     warnings.extend(unlinked_warning(&unlinked));
     let exports = statement["open_export_requests"].as_array().into_iter().flatten();
     for id in exports.filter_map(Value::as_str) {
@@ -130,10 +134,10 @@ fn unlinked_warning(entries: &[&Value]) -> Option<String> {
     })
 }
 
-fn reversible_warning(entry: &Value) -> String {
-    let why = match entry["reason"].as_str() {
+fn reversible_warning(reason: Option<&str>, entries: &[&Value]) -> String {
+    let why = match reason {
         Some("other_record") => {
-            "also in a record without this identifier; that may be somebody else's; if an export by its identifier shows the subject alone, erase by that too. It may be the subject's phone number or else is in the tool's own data"
+            "also in a record without this identifier. If that is somebody else's, as in a household, nothing is left to do. If it may be the subject's, export by its identifier, such as a phone number, and erase by that too if the export shows the subject alone"
         }
         Some("legal_hold") => "kept by a legal hold on somebody else (aesp audit hold list)",
         Some("other_identifier") => {
@@ -144,7 +148,8 @@ fn reversible_warning(entry: &Value) -> String {
         }
         _ => "see the certificate",
     };
-    format!("The tokens of {} linked to the subject can still be reversed: {why}.", counted(entry))
+    let values = Vec::from_iter(entries.iter().copied().map(counted)).join(", ");
+    format!("The tokens of {values} linked to the subject can still be reversed: {why}.")
 }
 
 /// Returns the warnings about a whole export.

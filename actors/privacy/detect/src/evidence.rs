@@ -301,7 +301,6 @@ impl<'d> Evidence<'d> {
             self.respelled.push((&self.detector.builtin.person, format!("{} {half}", self.latest_name)));
         }
         half.clone_into(&mut self.latest_name);
-        self.doubts.own_name.note(half);
     }
 
     /// Has a value sought in the rest of the document.

@@ -6,7 +6,7 @@ use aesp_decode::words::{is_letter_at, run_end, run_start};
 use aesp_records::{is_among, is_particle};
 use unicode_normalization::{UnicodeNormalization, char::is_combining_mark};
 
-use crate::{captions, couples, everyday, given_names, places, plausible};
+use crate::{captions, couples, everyday, file_names::is_in_file_name, given_names, places, plausible};
 
 #[rustfmt::skip]
 const TITLES: [&str; 29] = [
@@ -341,8 +341,10 @@ pub fn handle_pairs(text: &str) -> impl Iterator<Item = [Range<usize>; 2]> {
     const MIN_LETTERS: usize = 3;
     let bytes = text.as_bytes();
     let begins_word = move |at: &usize| {
-        let is_in_sentence = matches!(bytes[..*at], [.., b'A'..=b'z' | b',' | b'.', b' ']);
-        bytes[*at].is_ascii_lowercase() && (*at == 0 || !is_letter_at(bytes, at - 1)) && !is_in_sentence
+        let is_in_sentence = matches!(bytes[..*at], [.., b'A'..=b'Z' | b'a'..=b'z' | b',' | b'.', b' ']);
+        bytes[*at].is_ascii_lowercase()
+            && (*at == 0 || !is_letter_at(bytes, at - 1))
+            && (!is_in_sentence || is_in_file_name(&text[*at..]))
     };
     let words = (0..bytes.len())
         .filter(begins_word)

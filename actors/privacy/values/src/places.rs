@@ -9,7 +9,7 @@ use crate::{everyday, patterns::list, things};
 
 /// Words that are common surnames, such as `Hall`, `Park` and `Church`, are left out.
 const WORDS: &str = "shop|shops|store|stores|market|supermarket|mart|mall|outlet|boutique|bakery|butchers|grocery|groceries|deli|pharmacy|\
-    drugstore|books|bookshop|bookstore|florist|flowers|hardware|electronics|furniture|foods|food|goods|supply|supplies|traders|trading|\
+    drugstore|books|bookshop|bookstore|florist|flowers|hardware|electronics|furniture|foods|food|goods|beverages|drinks|markets|delicacies|provisions|supply|supplies|traders|trading|\
     imports|exports|wholesale|retail|salon|spa|barbers|laundry|cleaners|garage|motors|auto|cycles|sports|toys|gym|fitness|studio|studios|\
     cafe|café|coffee|roasters|tea|bar|pub|tavern|grill|bistro|diner|kitchen|restaurant|pizza|pizzeria|burger|burgers|sushi|taco|tacos|\
     steakhouse|brewery|brewing|winery|brasserie|trattoria|ristorante|hotel|hotels|motel|hostel|inn|resort|suites|apartments|residence|\

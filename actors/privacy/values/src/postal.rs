@@ -248,7 +248,11 @@ pub fn addressed_blocks(text: &str) -> Vec<AddressedBlock> {
             if has_gap { start + usize::from(text[start..].starts_with(['+', '-'])) } else { span.end },
         );
         let Some(last) = lines.last() else { continue };
-        if is_addressed(name, &Vec::from_iter(lines.iter().map(|line| &text[line.clone()]))) {
+        if is_addressed(
+            name,
+            &Vec::from_iter(lines.iter().map(|line| &text[line.clone()])),
+            &text[last.end..],
+        ) {
             floor = last.end;
             blocks.push(AddressedBlock { name: span, lines });
         }
@@ -268,7 +272,7 @@ pub fn addressed_blocks_in_html(text: &str) -> Vec<AddressedBlock> {
             return None;
         }
         let lines = block_below(text, end);
-        is_addressed(name, &Vec::from_iter(lines.iter().map(|line| &text[line.clone()])))
+        is_addressed(name, &Vec::from_iter(lines.iter().map(|line| &text[line.clone()])), "")
             .then(|| AddressedBlock { name: line.len() - name.len()..line.len(), lines })
     };
     // The first line of an element's text may also end with a plain line break.
@@ -291,13 +295,26 @@ pub fn addressed_blocks_in_html(text: &str) -> Vec<AddressedBlock> {
 }
 
 /// A name that may be a firm's needs both a street and a postcode. A year before a word reads as the latter.
-fn is_addressed(name: &str, lines: &[&str]) -> bool {
+fn is_addressed(name: &str, lines: &[&str], below: &str) -> bool {
     let has_title = name.split(' ').next().is_some_and(names::is_title);
     let has_street = lines.iter().any(|line| is_address(line));
     let has_town = lines.iter().any(|line| TOWN.is_match(line.as_bytes()));
-    let is_person = has_title || given_names::has_given_name(name);
+    let is_person =
+        has_title || given_names::has_given_name(name) || (has_street && has_personal_label(below));
     let is_address = (has_street && (has_town || is_person)) || (has_town && is_person && lines.len() > 1);
     is_address && (has_title || !places::names_place(name))
+}
+
+/// Returns whether one of the next lines of a paragraph has a label that no firm has.
+fn has_personal_label(below: &str) -> bool {
+    const LABELS: [&str; 7] =
+        ["date of birth", "birth date", "birthday", "dob", "born", "mobile", "geburtsdatum"];
+    const MAX_BYTES: usize = 256;
+    let lines = below[..below.floor_char_boundary(MAX_BYTES)]
+        .lines()
+        .skip(1)
+        .take_while(|line| !line.trim().is_empty());
+    lines.filter_map(|line| line.split_once(':')).any(|(label, _)| is_among(&LABELS, label.trim()))
 }
 
 /// Returns the address that a sentence goes on with: `12 Fore St, Truro TR1 2AB` before ` by Friday.`

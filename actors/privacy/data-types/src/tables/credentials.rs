@@ -171,6 +171,8 @@ pub(super) static ROWS: &[Row] = &[
     PASSWORD.at("jdbc:oracle:").alone(0.85, r"jdbc:oracle:\w+:\w+/(?<v>[^\s@]{1,128})@").check(plausible::password)
         .examples(&["jdbc:oracle:thin:app/«{a12}»@//db:1521/crm", "jdbc:oracle:thin:@//db:1521/crm"]),
     PASSWORD.check(plausible::pin).fields("pin").examples(&["PIN: «4921»", "reset_pin: 13", "pin: latest"]),
+    PASSWORD.check(|value| plausible::pin(value) && value.len() != 6).fields("pincode").examples(&["SIM_PIN_CODE=«4821»"]),
+    PASSWORD.check(plausible::pin).fields("sim pincode|card pincode|door pincode|alarm pincode|user pincode").examples(&["card_pin_code=«482193»"]),
     PASSWORD.check(plausible::password_not_word).fields("security credentials").examples(&["java.naming.security.credentials=«Wint3rx9»"]),
     PASSWORD.at("password is|--password ").alone(0.7, r#"(?i:password is:?|--password) ["']?(?<v>[^\s"']{5,}[^\s"'.,])(?<r>)"#).check(plausible::password_not_word)
         .examples(&["My password is «hunter22».", "The password is incorrect."]),

@@ -88,7 +88,9 @@ pub(super) static ROWS: &[Row] = &[
         .examples(&["Lives at: «9 Mill Hill, Leeds»", "residence: France"]),
     LOCATION.at("ship to |ship it to |send it to |deliver to |deliver it to |live at |lives at |living at |resides at |residing at |resident at |moved to |address is |wohnhaft in |wohnhaft: |wohnt in ").parts(postal::leading_address)
         .examples(&["Ship to «12 Fore Street, Truro, TR1 2AB» by Friday.", "I live at «9 Ash Road». Thanks", "He resides at «12 Fore Street».", "wohnhaft in «Lindenstraße 5, 10115 Berlin».", "moved to 12 Other Files"]),
-    LOCATION.check(plausible::postcode).fields("zip|zip code|zip cd|zip postal|postal code|postal cd|postcode|postcode code|postal zone|p code|pincode|eircode|pstlz").examples(&["zip=«78750»", "zip: true"]),
+    LOCATION.check(plausible::postcode).fields("zip|zip code|zip cd|zip postal|postal code|postal cd|postcode|postcode code|postal zone|p code|eircode|pstlz").examples(&["zip=«78750»", "zip: true"]),
+    // India's postcodes have six digits. Any other such code is a secret.
+    LOCATION.check(|value| plausible::postcode(value) && checksums::digits(value).len() == 6).fields("pincode").examples(&["pincode=«560001»"]),
     // Alone they also mean an index and a title.
     LOCATION.check(plausible::postcode).weak_fields("индекс|індекс").examples(&["phone: 555 0132\nИндекс: «101000»\n", "Индекс: 101000"]),
     LOCATION.check(plausible::street).weak_fields("cím").examples(&["phone: 555 0132\nCím: «Fő utca 1»\n", "Cím: Egri csillagok"]),

@@ -1,5 +1,6 @@
 //! Tells the products in a list of orders from its buyers, and firms from people, where the column is only called `name`.
 
+use aesp_data_types::rule::is_among;
 use aesp_values::{everyday, given_names, mailbox::Mailbox, places};
 use ahash::{AHashMap, AHashSet};
 
@@ -11,6 +12,10 @@ use super::{
 
 /// Without a price beside them, so many names must change before they are taken for goods.
 const MIN_CHANGES: usize = 2;
+/// In fewer rows, the lack of common given names says nothing.
+const MIN_ROWS: usize = 3;
+const HALVES: [[&str; 3]; 2] =
+    [["first_name", "firstname", "first name"], ["last_name", "lastname", "last name"]];
 /// A word that so many people share on average is a category, such as a genre.
 const MIN_PEOPLE_PER_CATEGORY: usize = 3;
 
@@ -36,14 +41,17 @@ pub(super) struct Orders {
     pub(super) has_supplier: bool,
 }
 
-/// The last two halves of a name that keys such as `first_name` have given, since the last `name`.
+/// The first and the last name that have come since the last `name`.
 #[derive(Default)]
 pub(super) struct OwnName([String; 2]);
 
 impl OwnName {
-    pub(super) fn note(&mut self, half: &str) {
-        self.0.swap(0, 1);
-        half.clone_into(&mut self.0[1]);
+    /// A key with another word, such as `parent_first_name`, may be somebody else's.
+    pub(super) fn note(&mut self, key: &str, value: &str) {
+        let half = HALVES.iter().position(|keys| is_among(keys, key));
+        if let Some(half) = half {
+            value.clone_into(&mut self.0[half]);
+        }
     }
 
     /// Returns whether a record's `name` has neither half, and isn't the same name in another script. Forgets the halves.
@@ -106,7 +114,7 @@ impl Orders {
             2 * self.changes > self.repeats && (self.has_things || self.changes >= MIN_CHANGES);
         let are_categories = 2 * self.single_words > self.rows
             && MIN_PEOPLE_PER_CATEGORY * self.different_words.len() <= self.surnames.len();
-        let are_beside_own_names = 2 * self.beside_own_name > self.rows;
+        let are_beside_own_names = self.rows >= MIN_ROWS && 2 * self.beside_own_name > self.rows;
         (self.has_supplier || are_changing || are_categories || are_beside_own_names)
             && 10 * self.people < self.rows
     }

@@ -73,6 +73,7 @@ impl<'d> Map<'d> {
             Self::of_plural(keys.read(outer.as_bytes()), outer)
         };
         let outer = name.rsplit_once('_')?.0;
+        let outer = outer.strip_suffix("_FOR").or(outer.strip_suffix("_for")).unwrap_or(outer);
         plural().or_else(|| Self::of_singular(|| keys.read(outer.as_bytes()), outer)).map(Self::below)
     }
 

@@ -208,7 +208,9 @@ fn title_above(text: &str, identifier: &Hit<'_>) -> Option<Title> {
             _ => break,
         }
     }
+    // No firm has a date of birth.
     unconfirmed
+        .map(|title| Title { is_confirmed: has_birth_date(own_lines(&text[title.name.end..])), ..title })
 }
 
 /// Returns where a line, or a row of two cells, has the sign after its label. A drawer of Org mode, such as `:PROPERTIES:`, is none.
@@ -307,6 +309,11 @@ fn has_part_of(name: &str, address: &str) -> bool {
     let local = address.split('@').next().unwrap_or_default();
     let initials: String = name.split(' ').filter_map(|word| word.chars().next()).collect();
     given_names::letters(local) == given_names::letters(&initials) || mailbox.beside(name).is_some()
+}
+
+/// Returns the rest of a paragraph.
+fn own_lines(text: &str) -> &str {
+    text[..text.floor_char_boundary(MAX_DISTANCE_BYTES)].split("\n\n").next().unwrap_or_default()
 }
 
 /// Returns whether the lines below a heading have a label of a date of birth.

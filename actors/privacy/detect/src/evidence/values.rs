@@ -421,7 +421,12 @@ impl<'d> Evidence<'d> {
                 }
             }
             _ if key.names_third_party() => {}
-            "PERSON" => scope.shows |= NAMED,
+            "PERSON" => {
+                scope.shows |= NAMED;
+                self.doubts
+                    .own_name
+                    .note(Self::key_text(&self.labels, scope, leaf), &text[hit.start..hit.end]);
+            }
             "DATE_OF_BIRTH" => scope.shows |= BORN,
             _ => {}
         }

@@ -169,3 +169,10 @@ fn two_everyday_names_are_hidden_as_a_login() {
         "Accepted key for [PERSON].[PERSON], a young bill"
     );
 }
+
+#[test]
+fn two_hidden_names_stay_hidden_as_one_word_in_a_listing() {
+    let later = after("first_name,last_name\nMarit,Oldenkamp\n");
+    let expected = "[FILE] [PERSON][PERSON].pdf\n[DIR] [PERSON][PERSON]\nsee [PERSON][PERSON].zip";
+    assert_eq!(later("[FILE] maritoldenkamp.pdf\n[DIR] oldenkampmarit\nsee maritoldenkamp.zip"), expected);
+}

@@ -50,3 +50,11 @@ fn a_heading_of_markdown_names_the_table_of_fields_below_it() {
         "## Sarah Lake\n\n| Site | Plan | Email |\n|---|---|---|\n| North | gold | «EMAIL_ADDRESS u1@example.org» |\n",
     ]);
 }
+
+#[test]
+fn a_date_of_birth_shows_whose_block_it_is() {
+    check_texts(&[
+        "«PERSON Chukwuemeka Okonjo»\n«LOCATION 37 Alder Road»\nTruro\nPhone: «PHONE_NUMBER +44 20 7946 1189»\nDate of birth: «DATE_OF_BIRTH 1977-03-01»\n",
+        "«PERSON Chukwuemeka Okonjo»\nEmail: «EMAIL_ADDRESS pv77@example.org»\nDate of birth: «DATE_OF_BIRTH 1977-03-01»\n",
+    ]);
+}

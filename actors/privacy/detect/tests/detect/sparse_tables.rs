@@ -175,3 +175,10 @@ fn a_row_with_another_delimiter_keeps_its_keys_after_a_gap() {
         )]);
     }
 }
+
+#[test]
+fn a_table_with_an_empty_cell_is_no_frame_that_lost_its_indentation() {
+    check_texts(&[
+        "id    name    last_name    note       email                        phone          dob         address\n0     «PERSON 山本 さゆり»  «PERSON 阿部»                      «EMAIL_ADDRESS tomoyayamazaki@example.org»   «PHONE_NUMBER 080-1834-0629»  «DATE_OF_BIRTH 2006-10-26»  «LOCATION 147 太田 Street»\n",
+    ]);
+}

@@ -45,3 +45,19 @@ fn a_table_of_toon_has_the_keys_of_its_header() {
         "[1]{dob,plan}:\n  «DATE_OF_BIRTH 1984-03-09»,gold",
     ]);
 }
+
+#[test]
+fn a_pin_code_is_a_secret_unless_it_is_a_postcode_of_india() {
+    check_texts(&[
+        "{\"pin_code\":\"«PASSWORD 4821»\",\"plan\":\"gold\"}",
+        "{\"pinCode\":\"«LOCATION 560001»\"}",
+    ]);
+}
+
+#[test]
+fn keys_are_read_in_their_setting() {
+    check_texts(&[
+        "PASSWORD_FOR_JENKINS=«PASSWORD Tr0ub4dor41»\n",
+        ".. automodule:: a\n   :members: HttpClient, RetryPolicy\n",
+    ]);
+}

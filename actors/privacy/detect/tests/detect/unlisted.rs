@@ -114,7 +114,7 @@ fn a_person_may_be_a_p_of_xml_or_a_wards_doctor() {
 fn a_name_column_of_things_needs_no_price() {
     check_texts(&[
         "email,name\n«EMAIL_ADDRESS dm7@example.org»,Advanced Python\n«EMAIL_ADDRESS dm7@example.org»,Linear Algebra\n«EMAIL_ADDRESS dm7@example.org»,Organic Chemistry\n",
-        "first_name,last_name,email,name\n«PERSON Ngozi»,«PERSON Adeyemi»,«EMAIL_ADDRESS u1@example.org»,Linear Algebra\n",
+        "first_name,last_name,email,name\n«PERSON Ngozi»,«PERSON Adeyemi»,«EMAIL_ADDRESS u1@example.org»,Linear Algebra\n«PERSON Ife»,«PERSON Ilori»,«EMAIL_ADDRESS u2@example.org»,Organic Chemistry\n«PERSON Ige»,«PERSON Iyanda»,«EMAIL_ADDRESS u3@example.org»,Advanced Python\n",
         "first_name,last_name,email,name\n«PERSON Xiadani»,«PERSON Quennell»,«EMAIL_ADDRESS u1@example.org»,«PERSON Xia Quennell»\n",
         "email,name\n«EMAIL_ADDRESS u7@example.org»,«PERSON Xiadani Quennell»\n«EMAIL_ADDRESS u7@example.org»,«PERSON Itzel Quennell»\n«EMAIL_ADDRESS u7@example.org»,«PERSON Yaretzi Toxqui»\n",
         "email,name\n«EMAIL_ADDRESS office@example.org»,«PERSON Xiadani Quennell»\n«EMAIL_ADDRESS office@example.org»,«PERSON Itzel Coyotl»\n«EMAIL_ADDRESS office@example.org»,«PERSON Yaretzi Toxqui»\n",
@@ -133,8 +133,25 @@ fn relatives_and_contributors_have_keys_of_their_own() {
 #[test]
 fn a_name_column_may_have_titles_or_categories() {
     check_texts(&[
-        "first_name,last_name,name\n«PERSON Leonie»,«PERSON Köhler»,Restless and Wild\n«PERSON Leonie»,«PERSON Köhler»,Evil Walks\n",
+        "first_name,last_name,name\n«PERSON Leonie»,«PERSON Köhler»,Problem Solver\n«PERSON Leonie»,«PERSON Köhler»,Evil Walks\n«PERSON Leonie»,«PERSON Köhler»,Whole Lotta\n",
         "email,name\n«EMAIL_ADDRESS u1@example.org»,Rock\n«EMAIL_ADDRESS u2@example.org»,Rock\n«EMAIL_ADDRESS u3@example.org»,Rock\n",
         "{\"a\":{\"first_name\":\"«PERSON Leonie»\",\"last_name\":\"«PERSON Köhler»\"},\"b\":{\"name\":\"«PERSON Xiadani Toxqui»\",\"email\":\"«EMAIL_ADDRESS u1@example.org»\"}}",
+    ]);
+}
+
+#[test]
+fn a_name_beside_an_address_counts_whoever_else_its_row_names() {
+    let names = ["Ekundayo Bamidele", "Iyadunni Owolabi", "Adebowale Olusanya"];
+    for (headings, others) in [
+        ("manager,spouse", "«PERSON Gbolahan Iyanda»,«PERSON Ige Adelusi»"),
+        ("parent_first_name,parent_last_name", "«PERSON Gbolahan»,«PERSON Iyanda»"),
+    ] {
+        let row =
+            |(number, name)| format!("«PERSON {name}»,«EMAIL_ADDRESS u{number}@example.org»,{others}\n");
+        let rows = String::from_iter(names.into_iter().enumerate().map(row));
+        check_texts(&[&format!("name,email,{headings}\n{rows}")]);
+    }
+    check_texts(&[
+        r#"{"name":["«PERSON Sarah Jones»","«PERSON Maanav Saraf»"],"email":["«EMAIL_ADDRESS a1@example.org»","«EMAIL_ADDRESS b2@example.org»"],"manager":["«PERSON Tegan Polglase»","«PERSON Ife Adeyemi»"]}"#,
     ]);
 }

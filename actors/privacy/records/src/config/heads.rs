@@ -232,11 +232,12 @@ fn is_other_colon(before: &str, key: &str, sign: Sign, value: &str) -> bool {
     }
     let word = || before.rsplit([' ', '\n', '\'', '"']).next().unwrap_or_default();
     let is_path = before.ends_with('/') && word().starts_with(['/', '.', '~']) && word() != "//";
-    // reStructuredText describes a field so, and Ruby writes its symbols in YAML.
+    // reStructuredText describes a field and lists a module's members so, and Ruby writes its symbols in YAML.
     let is_described = || {
         let line = markup::after(value, 0, KEY_BYTES).lines().next().unwrap_or_default();
         let second = line.split(' ').nth(1).unwrap_or_default();
         key.contains(' ')
+            || key.ends_with("members")
             || (line.starts_with(char::is_alphabetic)
                 && second.starts_with(char::is_lowercase)
                 && !is_particle(second))

@@ -334,8 +334,9 @@ fn with_lost_indent(text: &str, header: &[Word], rows: &[Vec<Word>]) -> Option<V
     let words = Vec::from_iter(header.iter().map(shifted));
     let ends_cells = |word: &&Word| rows.iter().all(|row| row.iter().any(|cell| cell.right == word.right));
     // Columns that are aligned to the left begin below their headings.
-    let begins_cells = |word: &Word| rows.iter().all(|row| row.iter().any(|cell| cell.left == word.left));
-    let is_right_aligned =
-        words.iter().filter(ends_cells).count() > 1 && !header[1..].iter().all(begins_cells);
+    let begins_cells = |word: &&Word| rows.iter().all(|row| row.iter().any(|cell| cell.left == word.left));
+    let ending = words.iter().filter(ends_cells).count();
+    let beginning = header[1..].iter().filter(begins_cells).count();
+    let is_right_aligned = ending > 1 && beginning < ending.min(header.len() - 1);
     is_right_aligned.then_some(words)
 }
