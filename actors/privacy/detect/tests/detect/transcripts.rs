@@ -61,3 +61,11 @@ fn keys_are_read_in_their_setting() {
         ".. automodule:: a\n   :members: HttpClient, RetryPolicy\n",
     ]);
 }
+
+#[test]
+fn a_keyword_of_edn_or_a_predicate_of_turtle_is_a_key() {
+    check_texts(&[
+        "{:user/last-name \"«PERSON Oldenkamp»\" :first-name \"«PERSON Marit»\" :plan \"Gold\"}",
+        "ex:p1 a foaf:Person ;\n  foaf:familyName \"«PERSON Tolhurst»\"@en .\n",
+    ]);
+}

@@ -157,12 +157,20 @@ fn is_argument(rest: &str) -> bool {
     !is_prose && !is_placeholder && !word.starts_with(['-', '<', '[', '\\', '|', '>', '&', '='])
 }
 
-/// Reads `git config user.name "x"`, or the `surname eq 'x'` of OData and SCIM, at the quote.
+/// Reads `git config user.name "x"`, the `surname eq 'x'` of OData and SCIM, EDN's `:user/surname "x"` or Turtle's `foaf:surname "x"`,
+/// at the quote.
 pub(super) fn quoted_setting<'t>(input: Input<'t, '_>, quote: usize) -> Option<Head<'t>> {
     let before = markup::before(input.text, input.start, quote, NAME_BYTES).strip_suffix(' ')?;
     if let Some(filter) = before.strip_suffix(" eq") {
         let key = filter.rsplit([' ', '=', '(', '"', '\n']).next()?;
         return Some(Head { key, start: quote - " eq ".len() - key.len(), sign: Sign::Space, value: quote });
+    }
+    let lead = before.trim_end_matches(|sign: char| sign.is_ascii_alphabetic() || matches!(sign, '-' | '_'));
+    let is_keyword =
+        || lead.rsplit([' ', '{', '\n']).next().is_some_and(|namespace| namespace.starts_with(':'));
+    if lead.len() < before.len() && (lead.ends_with(':') || (lead.ends_with('/') && is_keyword())) {
+        let key = &before[lead.len()..];
+        return Some(Head { key, start: quote - 1 - key.len(), sign: Sign::Space, value: quote });
     }
     let (command, key) = before.rsplit_once(' ')?;
     let is_setting = ["config", "--global", "--local", "config set", "configure set", "user-secrets set"]
