@@ -86,6 +86,11 @@ const OTHER_SPELLING: (&str, &str) = (
     "other_spelling",
     "data that the Host holds under this phone number's other spelling, with or without (0)",
 );
+const CAPTURED_CONTENT: (&str, &str) = (
+    "captured_content",
+    "the tenant captures content, and that of calls without the subject's identifier may name the subject in words that weren't found, \
+     as after a result that wasn't masked",
+);
 const EARLIER_ERASURE: (&str, &str) = (
     "earlier_erasure",
     "what an earlier certificate counted as still reversible, and tokens that later calls linked to another of the subject's identifiers; \
@@ -107,6 +112,8 @@ pub struct Erased {
     pub has_data: bool,
     /// Whether it also has data under the phone number's spelling with or without `(0)`.
     pub has_other_spelling: bool,
+    /// Whether the tenant captures the content of any tool's calls.
+    pub captures_content: bool,
     /// What went beside the subject's keys.
     pub linked: Linked,
     /// Random bytes for the hashes of the name.
@@ -142,6 +149,7 @@ pub async fn certificate(
     let further = [
         erased.is_account.then_some(ACCOUNT_REMAINS),
         erased.has_other_spelling.then_some(OTHER_SPELLING),
+        (erased.captures_content && erased.has_data && !erased.is_account).then_some(CAPTURED_CONTENT),
         (destroyed.len() > keys).then_some(EARLIER_ERASURE),
     ];
     for (name, what) in REMAINS.into_iter().chain(further.into_iter().flatten()) {

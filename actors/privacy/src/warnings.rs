@@ -21,6 +21,8 @@ const SEVERAL: &str = "The export has different names or e-mail addresses. Check
 const OTHER_SPELLING: &str = "The Host also has data under this number's other spelling, with or without (0). Erase the number again to reach it.";
 const REPEATED: &str = "The subject was erased before, so this erasure can't count all that is still reversible. Keep the earlier certificate with this one, \
      and erase the person's other identifiers too.";
+const CAPTURED: &str = "Captured content of calls that lacked this identifier wasn't erased, and may name the person. \
+     It goes when its retention rule expires: aesp audit retention --help";
 const NO_RECIPIENTS: &str = "The export names no recipients, although a session had the subject's data. An erasure destroys them, \
      also if a hold keeps values. Look up the sessions of the export's values: aesp audit search --session ID";
 const REVIEW: &str = "Review needs_review before you pass the export on. It has what is linked to this person but may be somebody else's: remove what is.";
@@ -87,6 +89,9 @@ pub fn erasure_warnings(named: &str, statement: &Value) -> Vec<String> {
     };
     if statement["remains"]["other_spelling"].is_string() {
         warnings.push(OTHER_SPELLING.to_owned());
+    }
+    if statement["remains"]["captured_content"].is_string() {
+        warnings.push(CAPTURED.to_owned());
     }
     if statement["remains"]["earlier_erasure"].is_string() {
         warnings.push(REPEATED.to_owned());

@@ -38,6 +38,10 @@ impl Captures {
         self.0.keys().map(String::as_str)
     }
 
+    pub(crate) fn has_content(&self) -> bool {
+        self.0.values().any(|capture| *capture == Capture::Content)
+    }
+
     pub(crate) fn of(&self, tool: &str) -> Capture {
         self.0.get(tool).or_else(|| self.0.get(OTHERS)).copied().unwrap_or_default()
     }

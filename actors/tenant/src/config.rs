@@ -94,6 +94,12 @@ impl Config {
         self.captures.of(tool)
     }
 
+    /// Returns whether the content of any tool's calls is captured.
+    #[must_use]
+    pub fn captures_content(&self) -> bool {
+        self.captures.has_content()
+    }
+
     /// Returns what is done with personal data in calls.
     #[must_use]
     pub fn privacy(&self) -> &aesp_privacy::Settings {

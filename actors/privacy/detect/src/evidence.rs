@@ -300,6 +300,10 @@ impl<'d> Evidence<'d> {
         if everyday::is_everyday(half) && is_given(&self.latest_name) {
             self.respelled.push((&self.detector.builtin.person, format!("{} {half}", self.latest_name)));
         }
+        // A login or a profile's link in the same record may join them.
+        if let Some(handle) = aesp_values::names::as_handle(&self.latest_name, half) {
+            self.respelled.push((&self.detector.builtin.person, handle));
+        }
         half.clone_into(&mut self.latest_name);
     }
 

@@ -5,7 +5,7 @@ use std::{collections::HashSet, ops::Range, sync::Arc};
 use aesp_decode::{
     folding::Folded,
     json::{Leaf, Scalar, Visitor, shifted},
-    words::stands_apart,
+    words::{stands_apart, without_zero_fraction},
 };
 use aesp_values::continued;
 
@@ -282,8 +282,11 @@ impl<'d> Locate<'d> {
         let mut add = |hit: Hit<'d>| {
             let is_key =
                 hit.rule != rule_names::KNOWN && (is_in_key(text, place, &hit) || identifiers.have(&hit));
-            if !is_key && (place != Place::Number || may_mask_number(text, &hit)) {
-                hits.push(hit);
+            match place {
+                _ if is_key => {}
+                Place::Number if may_mask_number(text, &hit) => hits.push(Hit { end: text.len(), ..hit }),
+                Place::Number => {}
+                _ => hits.push(hit),
             }
         };
         known.lexicon.find(text, budget, |start, end, index| {
@@ -334,7 +337,8 @@ impl<'d> Locate<'d> {
 
 /// A masked number becomes `0`, which nobody can tell from a real one. Ids and totals equal a postcode by chance, so that needs a key.
 fn may_mask_number(number: &str, hit: &Hit<'_>) -> bool {
-    hit.end - hit.start == number.len() && (hit.rule == rule_names::KNOWN || !hit.is_location())
+    let is_whole = hit.start == 0 && hit.end >= without_zero_fraction(number).len();
+    is_whole && (hit.rule == rule_names::KNOWN || !hit.is_location())
 }
 
 /// Returns how many code points lie before an offset, given that count for another offset.

@@ -118,8 +118,15 @@ async fn the_certificate_and_the_warnings_name_what_can_still_be_reversed() {
     let holds = Holds::check(&fixture.store, TENANT, fixture.subject(ADA).await).await.unwrap();
     let erasure = &Erasure { holds, reason: "asked".into(), by: AGENT, at: fixture.clock.now() };
     let name = SubjectName { identifier: ADA.into(), token: None };
-    let erased =
-        &Erased { name, is_account: false, has_data: true, has_other_spelling: false, linked, salt: [0; 16] };
+    let erased = &Erased {
+        name,
+        is_account: false,
+        has_data: true,
+        has_other_spelling: false,
+        captures_content: true,
+        linked,
+        salt: [0; 16],
+    };
     let statement =
         fixture.store.run_borrowing(move |tx| Box::pin(certificate(tx, erasure, erased, 1))).await.unwrap();
     let expected = json!([
@@ -128,7 +135,8 @@ async fn the_certificate_and_the_warnings_name_what_can_still_be_reversed() {
     ]);
     assert_eq!(statement["still_reversible"], expected);
     let warnings = erasure_warnings(ADA, &statement);
-    let [birth, surname] = &warnings[..] else { panic!("{warnings:?}") };
+    let [captured, birth, surname] = &warnings[..] else { panic!("{warnings:?}") };
+    assert!(captured.starts_with("Captured content") && statement["remains"]["captured_content"].is_string());
     assert!(birth.contains("1 DATE_OF_BIRTH") && birth.contains("other identifiers"), "{birth}");
     assert!(surname.contains("1 PERSON") && surname.contains("without this identifier"), "{surname}");
 }

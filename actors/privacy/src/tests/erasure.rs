@@ -295,8 +295,15 @@ async fn an_export_request_that_an_erasure_overtakes_is_named_and_closed_as_such
     let holds = Holds::check(store, TENANT, ada).await.unwrap();
     let erasure = &Erasure { holds, reason: "asked".into(), by: AGENT, at: now };
     let name = SubjectName { identifier: address.into(), token: None };
-    let erased =
-        &Erased { name, is_account: false, has_data: true, has_other_spelling: false, linked, salt: [0; 16] };
+    let erased = &Erased {
+        name,
+        is_account: false,
+        has_data: true,
+        has_other_spelling: false,
+        captures_content: false,
+        linked,
+        salt: [0; 16],
+    };
     let statement =
         store.run_borrowing(move |tx| Box::pin(certificate(tx, erasure, erased, 1))).await.unwrap();
     assert!(statement["remains"]["contracts"].is_string(), "{statement}");

@@ -36,8 +36,15 @@ async fn the_certificate_counts_the_pieces_of_her_record_and_says_when_they_expi
     let holds = Holds::check(&fixture.store, TENANT, fixture.subject(ADA).await).await.unwrap();
     let erasure = &Erasure { holds, reason: "asked".into(), by: AGENT, at: fixture.clock.now() };
     let name = SubjectName { identifier: ADA.into(), token: None };
-    let erased =
-        &Erased { name, is_account: false, has_data: true, has_other_spelling: false, linked, salt: [0; 16] };
+    let erased = &Erased {
+        name,
+        is_account: false,
+        has_data: true,
+        has_other_spelling: false,
+        captures_content: false,
+        linked,
+        salt: [0; 16],
+    };
     let statement =
         fixture.store.run_borrowing(move |tx| Box::pin(certificate(tx, erasure, erased, 1))).await.unwrap();
     assert_eq!(statement["unlinked_tokens"]["session_ids"], json!([SESSION.to_string()]));

@@ -66,7 +66,7 @@ pub fn is_distinctive(value: &str) -> bool {
     if !value.contains(char::is_alphabetic) {
         return signs >= MIN_DIGITS;
     }
-    signs > 1 && !is_everyday(value) && !is_stand_in(value) && !is_business_word(value)
+    signs > 1 && !is_everyday(value) && !is_stand_in(value) && !value.split(' ').all(is_business_word)
 }
 
 /// Returns whether a value has only words such as those of `Deleted User`.

@@ -96,6 +96,7 @@ pub static TRANSLATIONS: &[(&str, &str)] = &[
         příjemce|плательщик"),
     ("manager", "Vorgesetzter|Ansprechpartner|Sachbearbeiter|Betreuer|Arzt|Hausarzt|responsable|médecin|gerente|médico|\
         responsável|responsabile|kierownik|lekarz|yönetici|менеджер|менеджера|руководитель|врач|担当者|上司|负责人|经理|담당자"),
+    ("guardian", "Erziehungsberechtigte|Erziehungsberechtigter|Sorgeberechtigte|Sorgeberechtigter|responsable légal|tutor legal|opiekun|保護者"),
     ("emergency contact", "Notfallkontakt|contact d'urgence|contacto de emergencia|contato de emergência|緊急連絡先|紧急联系人"),
     ("shipping", "facturation|livraison|facturación|envío|entrega|cobrança|fatturazione|spedizione|dostawy|teslimat|доставки"),
     ("product", "Produkt|Artikel|Firma|Datei|produit|société|entreprise|fichier|producto|empresa|archivo|produto|prodotto|azienda|ürün|\

@@ -357,6 +357,16 @@ pub fn handle_pairs(text: &str) -> impl Iterator<Item = [Range<usize>; 2]> {
     })
 }
 
+/// Returns a full name, or else a name and the word before it, as one word in lower case: `anntrewin`.
+pub fn as_handle(before: &str, name: &str) -> Option<String> {
+    const MIN_LETTERS: usize = 8;
+    let (first, last) = name.split_once(' ').unwrap_or((before, name));
+    let is_word = |word: &str| word.len() > 1 && word.bytes().all(|byte| byte.is_ascii_alphabetic());
+    let is_telling =
+        || first.len() + last.len() >= MIN_LETTERS && [first, last].into_iter().any(everyday::is_distinctive);
+    (is_word(first) && is_word(last) && is_telling()).then(|| [first, last].concat().to_ascii_lowercase())
+}
+
 /// Returns a name without its accents, if it has any: `Jose`.
 pub fn without_accents(name: &str) -> Option<String> {
     if name.is_ascii() {

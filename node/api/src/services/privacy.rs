@@ -51,12 +51,17 @@ impl Privacy {
         let is_known = aesp_privacy::has_data(&base.store, tenant, subject, erasure.at).await?;
         let linked = erasure.erase_linked(&base.store).await?;
         Box::pin(aesp_session::keep_held_outcomes(&base.store, tenant, &erasure.holds)).await?;
-        let is_account = base.views.get(tenant).await?.identity.principal(subject).is_some();
+        let view = base.views.get(tenant).await?;
+        let is_account = view.identity.principal(subject).is_some();
+        let captures_content = view.tenant.config().captures_content();
         let keys = base.store.run(move |tx| Box::pin(tx.audit_subjects(tenant, subject))).await?;
         // An account's events are sealed under its key, also if a request drew that.
         let has_data = is_known || linked != Linked::default() || (is_account && !keys.is_empty());
         let salt = base.entropy.bytes();
-        Ok((erasure, Erased { name, is_account, has_data, has_other_spelling, linked, salt }))
+        Ok((
+            erasure,
+            Erased { name, is_account, has_data, has_other_spelling, captures_content, linked, salt },
+        ))
     }
 
     /// Checks that no hold keeps a phone number's other spelling. Returns whether the Host has data under it.

@@ -215,7 +215,7 @@ impl Hold {
                 let request = v1::ReleaseLegalHoldRequest { tenant_id, hold_id, reason };
                 let hold = retention.release_legal_hold(request).await?;
                 if !hold.get_ref().principal_id.is_empty() {
-                    ctx.console.note("Repeat the erasures that this hold limited. Their certificates name it, and aesp privacy request list shows their requests.")?;
+                    ctx.console.note("Repeat the erasures that this hold limited. Their certificates name it under kept_for_holds; for those that had a request, aesp privacy request list shows it too.")?;
                 }
                 ctx.show("LegalHold", hold)
             }

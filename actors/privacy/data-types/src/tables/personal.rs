@@ -65,7 +65,7 @@ pub(super) static ROWS: &[Row] = &[
     PHONE.check(|value| plausible::phone(value) && !value.contains(char::is_alphabetic)).fields("ph").weak_fields("phn").examples(&["Ph: «4155550132»", "ph: 7.4"]),
     PERSON.check(couples::name_or_couple).weak_fields("name|display name|first|last|middle|given|family|cn|common name|fname|fn|ln|nickname|known as|aka|former name|card name")
         .fields("first name|last name|middle name|given name|christian name|family name|surname|forename|maiden name|legal name|real name|preferred name|\
-            lname|mname|pt name|name first|name last|name middle|last name prev|name on card|additional name|cust fnm|cust lnm|emp fnm|emp lnm|first nm|frst nm|fst nm|last nm|lst nm|middle nm|mid nm|nachn|file as|gecos|ship name|credit card name|cc name|unstructured name")
+            lname|mname|pt name|name first|name last|name middle|last name prev|name on card|additional name|ename|cust fnm|cust lnm|emp fnm|emp lnm|first nm|frst nm|fst nm|last nm|lst nm|middle nm|mid nm|nachn|file as|gecos|ship name|credit card name|cc name|unstructured name")
         .examples(&["firstName: «Ada»", "customer_name='«Ada de Byron»'", "Name: «Ada Byron»\nBorn: 1815", "file_name: Report", "first_name: None"]),
     PERSON.check(couples::name_not_path).fields("full name").examples(&["full_name: «Ann & Bob Polglase»", "full_name: Acme/Hello-World"]),
     // The other party of a booking in SWIFT's MT940, as German banks structure its field 86.

@@ -163,7 +163,9 @@ fn title_start(text: &str, name: usize) -> usize {
 fn section_end(text: &str, name: usize) -> usize {
     if text[..name].ends_with('>') {
         let below = &text[name..text.floor_char_boundary(name + 2 * MAX_DISTANCE_BYTES)];
-        return name + CARD_ENDS.iter().filter_map(|tag| below.find(tag)).min().unwrap_or(below.len());
+        let is_term = below.find('<').is_some_and(|tag| below[tag..].starts_with("</dt"));
+        let ends = if is_term { &["<dt", "</dl"][..] } else { &CARD_ENDS };
+        return name + ends.iter().filter_map(|tag| below.find(tag)).min().unwrap_or(below.len());
     }
     let marks = text[..name].trim_end_matches(' ');
     let level = marks.len() - marks.trim_end_matches('#').len();
@@ -247,20 +249,29 @@ fn heading_above(text: &str, identifier: &Hit<'_>) -> Option<Title> {
         plausible::full_name(&before[name.clone()]) && !places::names_place(&before[name.clone()])
     };
     let is_title = |end: &usize| {
+        let names_term = || content(*end).is_some_and(|name| given_names::has_given_name(&before[name]));
         is_heading_end(&before[*end..])
-            || (is_bold_line_end(&before[*end..])
+            || ((is_bold_line_end(&before[*end..])
+                || (before[*end..].starts_with("</dt")
+                    && (names_term() || has_two_definitions(&text[floor + end..]))))
                 && content(*end).is_some_and(|name| is_name(&name) && !is_form_heading(&before[name])))
     };
     let end = before.rmatch_indices("</").map(|(end, _)| end).find(is_title)?;
     let name = content(end).filter(is_name)?;
-    let first_label = match LABEL_ENDS.iter().filter_map(|sign| before[end..].find(sign)).min() {
-        Some(colon) => end + colon,
+    let first_label = match LABEL_ENDS.iter().filter_map(|sign| before[end + 1..].find(sign)).min() {
+        Some(colon) => end + 1 + colon,
         None if is_heading_end(&before[end..]) => return None,
         None => end,
     };
     let style = if is_heading_end(&before[end..]) { Style::Heading } else { Style::Plain };
     let title = Title::new(text, floor + name.start..floor + end, style, floor + first_label, identifier);
     (title.is_confirmed || title.may_be_name(text, identifier)).then_some(title)
+}
+
+/// Returns whether a term has several definitions. One that has only one is rather its label.
+fn has_two_definitions(after: &str) -> bool {
+    let near = &after[..after.floor_char_boundary(MAX_DISTANCE_BYTES)];
+    near.split("<dt").next().unwrap_or_default().matches("<dd").nth(1).is_some()
 }
 
 fn is_heading_end(tag: &str) -> bool {

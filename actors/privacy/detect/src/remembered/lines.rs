@@ -2,7 +2,10 @@
 
 use std::ops::Range;
 
-use super::{CONFIDENCE, Remembered, cells::overlaps};
+use super::{
+    CONFIDENCE, Remembered,
+    cells::{cell_hit, overlaps},
+};
 use crate::{
     Detector,
     hit::{Basis, Hit},
@@ -26,6 +29,14 @@ fn cells(line: &str) -> impl Iterator<Item = Range<usize>> {
         let rest = cell.trim_start_matches([' ', '"', '\'', '+', '-']);
         end - rest.len()..end - rest.len() + rest.trim_end_matches([' ', '"', '\'']).len()
     })
+}
+
+/// Returns the last argument of a call, if it is a string after another, as a password is after its user.
+fn last_argument(line: &str) -> Option<Range<usize>> {
+    let call = line.trim_end_matches([';', ' ']).strip_suffix(')')?.strip_suffix(['"', '\''])?;
+    let (before, argument) = call.rsplit_once(['"', '\''])?;
+    let follows_string = before.trim_end().strip_suffix(',')?.ends_with(['"', '\'']);
+    follows_string.then(|| call.len() - argument.len()..call.len())
 }
 
 /// Returns the name of a hit's place, if it is a cell of a short line.
@@ -56,6 +67,14 @@ impl Remembered {
             next += whole.len();
             let line = whole.trim_end_matches(['\r', '\n']);
             if line.len() > MAX_LINE_BYTES {
+                continue;
+            }
+            if let Some(argument) = last_argument(line)
+                && let Some(data_type) = self.type_of_cell(detector, &line[argument.clone()])
+                && data_type.is_secret()
+                && !overlaps(hits, &(start + argument.start..start + argument.end))
+            {
+                found.push(cell_hit(start + argument.start..start + argument.end, data_type));
                 continue;
             }
             for (index, cell) in cells(line).enumerate() {

@@ -11,6 +11,8 @@ use crate::{Error, cell_borders::is_in_border, error::Budget};
 const STEP_UNITS: usize = 2;
 /// With an `s`, a shorter name is often another word.
 const MIN_STEM_BYTES: usize = 4;
+/// People add a year or such a number to their name, in a login or a password.
+const NUMBER_DIGITS: Range<usize> = 2..5;
 
 type Found = Option<(Range<usize>, Value)>;
 
@@ -63,6 +65,10 @@ impl<'t> Reading<'t> {
 
 #[inline]
 fn inflected_stem(word: &str) -> Option<&str> {
+    let letters = word.trim_end_matches(|sign: char| sign.is_ascii_digit());
+    if NUMBER_DIGITS.contains(&(word.len() - letters.len())) {
+        return (letters.len() >= MIN_STEM_BYTES).then_some(letters);
+    }
     let stem = word.strip_suffix(['s', '¹', '²', '³'])?;
     (stem.len() >= MIN_STEM_BYTES && stem.starts_with(char::is_uppercase)).then_some(stem)
 }
@@ -113,7 +119,7 @@ impl Remembered {
         Ok(longest)
     }
 
-    /// Finds a name of one word in its genitive or plural, or before a footnote's mark: `Müllers Konto`, `the Polglases`.
+    /// Finds a name of one word in its genitive or plural, or before a footnote's mark or a year: `Müllers Konto`, `the Polglases`, `Crake1981`.
     #[inline]
     pub(super) fn inflected(
         &self,

@@ -176,3 +176,13 @@ fn two_hidden_names_stay_hidden_as_one_word_in_a_listing() {
     let expected = "[FILE] [PERSON][PERSON].pdf\n[DIR] [PERSON][PERSON]\nsee [PERSON][PERSON].zip";
     assert_eq!(later("[FILE] maritoldenkamp.pdf\n[DIR] oldenkampmarit\nsee maritoldenkamp.zip"), expected);
 }
+
+#[test]
+fn hidden_values_stay_hidden_before_a_year_and_as_a_last_argument() {
+    let later = after("last_name,full_name,password\nCrake,Docker Build,Kettledrum\n");
+    assert_eq!(later("try Crake1981, or run: docker build ."), "try [PERSON]1981, or run: docker build .");
+    assert_eq!(
+        later("connect(\"db\", \"root\", \"Kettledrum\")\n"),
+        "connect(\"db\", \"root\", \"[PASSWORD]\")\n"
+    );
+}

@@ -58,3 +58,11 @@ fn a_date_of_birth_shows_whose_block_it_is() {
         "«PERSON Chukwuemeka Okonjo»\nEmail: «EMAIL_ADDRESS pv77@example.org»\nDate of birth: «DATE_OF_BIRTH 1977-03-01»\n",
     ]);
 }
+
+#[test]
+fn a_term_with_several_definitions_may_be_a_person() {
+    check_texts(&[
+        "<dl><dt>«PERSON Sarah Pengelly»</dt><dd>Phone: «PHONE_NUMBER +44 20 7946 0011»</dd><dd>«EMAIL_ADDRESS x1@web.de»</dd>\n<dt>«PERSON Xiadani Quennell»</dt><dd>Phone: «PHONE_NUMBER +44 20 7946 0012»</dd><dd>«EMAIL_ADDRESS x2@web.de»</dd>\n</dl>",
+        "<dl><dt>Direct Line</dt><dd>«PHONE_NUMBER +44 20 7946 0011»</dd></dl>",
+    ]);
+}

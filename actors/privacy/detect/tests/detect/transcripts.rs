@@ -1,6 +1,11 @@
 //! What people and programs type at a server's prompt.
 
-use crate::{details::after, marked::check_texts};
+use aesp_detect::{Detector, Hints};
+
+use crate::{
+    details::after,
+    marked::{check_texts, mask_with},
+};
 
 #[test]
 fn a_command_of_redis_gives_its_fields_keys() {
@@ -68,4 +73,19 @@ fn a_keyword_of_edn_or_a_predicate_of_turtle_is_a_key() {
         "{:user/last-name \"«PERSON Oldenkamp»\" :first-name \"«PERSON Marit»\" :plan \"Gold\"}",
         "ex:p1 a foaf:Person ;\n  foaf:familyName \"«PERSON Tolhurst»\"@en .\n",
     ]);
+}
+
+#[test]
+fn a_name_is_found_as_a_handle_in_its_own_result() {
+    check_texts(&[
+        "first_name,last_name,login,url\n«PERSON Isolde»,«PERSON Crake»,«PERSON isoldecrake»,https://x.example/«PERSON isoldecrake»\n",
+        "full_name,login\n«PERSON Isolde Crake»,«PERSON isoldecrake»\n",
+    ]);
+}
+
+#[test]
+fn a_repeated_number_may_be_a_float() {
+    let json = r#"{"account_number":"87654321","f":87654321.0,"g":87654321.5}"#;
+    let masked = mask_with(&Detector::builtin(), json, &Hints::default());
+    assert_eq!(masked, r#"{"account_number":"[US_BANK_NUMBER]","f":0,"g":87654321.5}"#);
 }

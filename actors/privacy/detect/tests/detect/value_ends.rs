@@ -68,3 +68,12 @@ fn quotes_within_quotes_are_not_opened_one_by_one() {
     let json = serde_json::json!({ "last_name": value, "dob": "1981-01-02" }).to_string();
     assert!(crate::marked::mask(&json).contains("[DATE_OF_BIRTH]"));
 }
+
+#[test]
+fn an_environment_variables_password_may_read_like_code() {
+    check_texts(&[
+        "DB_HOST=db\nDB_PASSWORD=«PASSWORD summer(2024)»\n",
+        "DB_HOST=db\nDB_PASSWORD=«PASSWORD my.secret.pw»\n",
+        "SECRET=token_hex(32)\n",
+    ]);
+}

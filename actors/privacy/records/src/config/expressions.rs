@@ -158,8 +158,10 @@ fn is_call(name: &str, after: &str) -> bool {
         rest.is_empty() || rest.starts_with(|sign| is_punctuation(sign) || " .?\"'\\".contains(sign))
     });
     let has_arguments = inside.is_empty() || inside.starts_with(['"', '\'']) || inside.contains(", ");
-    let is_number = inside.strip_suffix(closer).is_some_and(|number| number.parse::<u32>().is_ok());
-    let is_password = has_digit(name) || (is_number && name.starts_with(char::is_uppercase));
+    let number = inside.strip_suffix(closer).and_then(|number| number.parse::<u32>().ok());
+    let is_year = number.is_some_and(|number| (1_900..2_040).contains(&number));
+    let is_password =
+        has_digit(name) || is_year || (number.is_some() && name.starts_with(char::is_uppercase));
     (is_closed || has_arguments) && (!is_password || name.contains(['.', '_', ':']))
 }
 

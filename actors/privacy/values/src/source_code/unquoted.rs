@@ -154,6 +154,14 @@ fn is_variable(key: &str, value: &str) -> bool {
     if !is_letters_and(name, b"_.?->") || (name.contains('-') && !name.contains("->")) {
         return false;
     }
+    // No program's path begins with such a word, but passphrases do.
+    if is_constant(key)
+        && name
+            .split_once('.')
+            .is_some_and(|(first, _)| is_among(&["my", "our", "the", "top", "super"], first))
+    {
+        return false;
+    }
     let last = name.rsplit(['.', '>']).next().unwrap_or_default();
     let own = key.rsplit('.').next().unwrap_or_default();
     if SYNONYMS.iter().any(|names| is_among(names, own) && names.contains(&last)) {
