@@ -15,6 +15,7 @@ mod events;
 mod file_names;
 mod folds;
 mod lists;
+mod log_lines;
 mod mails;
 mod mentions;
 mod nested;
@@ -140,6 +141,7 @@ impl Owners {
             nested::link(&mut owners.values, &parties);
             events::link(&mut owners.values, raw, &parties);
             mails::link(&mut owners.values, raw, &parties);
+            log_lines::link(&mut owners.values, raw, &parties);
         }
         asked::link(&mut owners.values, &parties, &look_up.subjects, |finding| {
             look_up.types.contains(&finding.data_type.name)

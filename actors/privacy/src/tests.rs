@@ -26,6 +26,7 @@ mod nested;
 mod people;
 mod preview;
 mod tall_rows;
+mod texts;
 mod unlinked;
 mod unmasked;
 mod write_back;

@@ -93,10 +93,11 @@ impl<'t> Surroundings<'t> {
         self.identifier.len() > word.len()
             || after.starts_with(['(', '.', '[', ')', '<', ':', ';'])
             || after.starts_with(" =")
+            || declares_variable(after)
             || before.starts_with("import {")
             || (before.contains("import ") && before.ends_with([' ', ',']))
             || before.ends_with(['.', '(', '<', '['])
-            || ["class ", "struct ", "import ", "new ", "return ", "-> ", "= "]
+            || ["class ", "extends ", "implements ", "struct ", "import ", "new ", "return ", "-> ", "= "]
                 .iter()
                 .any(|lead| before.ends_with(lead))
     }
@@ -116,4 +117,13 @@ impl<'t> Surroundings<'t> {
             || self.after.starts_with(". ")
             || self.after.starts_with(".\n")
     }
+}
+
+/// Returns whether what follows a word makes it the type of a variable: `Writer out;`.
+fn declares_variable(after: &str) -> bool {
+    let Some(name) = after.strip_prefix(' ').filter(|name| name.starts_with(char::is_lowercase)) else {
+        return false;
+    };
+    let rest = name.trim_start_matches(|sign: char| sign.is_ascii_alphanumeric() || sign == '_');
+    rest.starts_with(';') || rest.starts_with(" = ")
 }

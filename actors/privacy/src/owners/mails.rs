@@ -14,7 +14,9 @@ use super::{
 const LINE_BYTES: usize = 160;
 /// A body with more values is a list or an attachment.
 const MAX_VALUES: usize = 16;
-const SENDER_HEADERS: [&str; 5] = ["From:", "From ", "Von:", "De:", "Van:"];
+/// With those of a ticket.
+const SENDER_HEADERS: [&str; 7] = ["From:", "From ", "Von:", "De:", "Van:", "Requester:", "Reporter:"];
+const GREETINGS: [&str; 5] = ["Hi ", "Hello ", "Dear ", "Hallo ", "Bonjour "];
 
 #[derive(Default)]
 struct Mail<'a> {
@@ -29,32 +31,49 @@ struct Mail<'a> {
 pub(super) fn link(values: &mut HashMap<FindingKey, Ownership>, raw: &[u8], parties: &[Party<'_>]) {
     let is_sender =
         |member: &Member<'_>| is_address(member.finding) && is_in_sender_header(raw, member.finding);
-    let mut in_order = Vec::from_iter(parties.iter().filter(|party| party.is_main));
-    in_order.sort_by_key(|party| party.members.first().map(|first| first.finding.span.start));
     let mut open: Option<Mail<'_>> = None;
-    for party in in_order {
-        let Some(first) = party.members.first() else { continue };
-        let pointer = first.finding.pointer.as_str();
-        let begins_mail = party.members.iter().any(is_sender);
-        let has_address = party.members.iter().any(|member| is_address(member.finding));
+    for (member, header) in in_order(parties) {
+        let pointer = member.finding.pointer.as_str();
+        let begins_mail = header.is_some_and(|party| party.members.iter().any(is_sender));
         let has_ended = |mail: &mut Mail<'_>| {
-            begins_mail || mail.pointer != pointer || (has_address && !mail.body.is_empty())
+            begins_mail || mail.pointer != pointer || (header.is_some() && !mail.body.is_empty())
         };
         if let Some(mail) = open.take_if(has_ended) {
-            mail.link(values);
+            mail.link(values, raw);
         }
         if begins_mail {
             open = Some(Mail { pointer, ..Mail::default() });
         }
-        match &mut open {
-            Some(mail) if has_address => mail.add_header(party),
-            Some(mail) => mail.body.extend(&party.members),
-            None => {}
+        match (&mut open, header) {
+            (Some(mail), Some(party)) => mail.add_header(party),
+            (Some(mail), None) => mail.body.push(member),
+            (None, _) => {}
         }
     }
     if let Some(mail) = open {
-        mail.link(values);
+        mail.link(values, raw);
     }
+}
+
+/// Returns the first member of each party that has an address, with that party, and every member of the others.
+/// The mentions of names in a text are one party, whichever mails they stand in.
+fn in_order<'p, 'a>(parties: &'p [Party<'a>]) -> Vec<(Member<'a>, Option<&'p Party<'a>>)> {
+    let mut members = Vec::new();
+    for party in parties.iter().filter(|party| party.is_main) {
+        if party.has_address() {
+            members.extend(party.members.first().map(|first| (*first, Some(party))));
+        } else {
+            members.extend(party.members.iter().map(|member| (*member, None)));
+        }
+    }
+    members.sort_by_key(|(member, _)| member.finding.span.start);
+    members
+}
+
+/// Returns whether a name is that of whom a mail greets, who needn't be in its headers.
+fn is_greeted(raw: &[u8], name: &Finding) -> bool {
+    let before = raw.get(..name.span.start).unwrap_or_default();
+    GREETINGS.iter().any(|greeting| before.ends_with(greeting.as_bytes()))
 }
 
 fn is_in_sender_header(raw: &[u8], address: &Finding) -> bool {
@@ -82,13 +101,13 @@ impl<'a> Mail<'a> {
         }
     }
 
-    fn link(self, values: &mut HashMap<FindingKey, Ownership>) {
+    fn link(self, values: &mut HashMap<FindingKey, Ownership>, raw: &[u8]) {
         if self.participants.len() > MAX_OF_ONE || self.body.len() > MAX_VALUES {
             return;
         }
         let is_known =
             |word: &str| self.names.iter().any(|name| name.split([' ', ',']).any(|own| own == word));
-        let mut names = self.body.iter().filter(|member| is_name(member));
+        let mut names = self.body.iter().filter(|member| is_name(member) && !is_greeted(raw, member.finding));
         if !names.all(|name| name.finding.value.split(' ').all(is_known)) {
             return;
         }

@@ -46,7 +46,7 @@ pub(super) static ROWS: &[Row] = &[
         .context("phone|phones|telephone|tel|mobile|cell|cellphone|fax|call me|call us|call him|call her|call them|call on|call at|calling|dial|text me|reach me|\
             my number|emergency contact|next of kin|sms|whatsapp|hotline|landline|voicemail|telefon|teléfono|téléphone|telefone|telefono|\
             mob|mobil|handy|telefax|durchwahl|rufnummer|tél|móvil|celular|cellulare|telefoon|mobiel")
-        .fields("mobile|cell|tel|fax|pager|landline|msisdn|whatsapp|contact number|contact no|caller id|callback number|telno|telnr|mobileno|\
+        .fields("iphone|mobile|cell|tel|fax|pager|landline|msisdn|whatsapp|contact number|contact no|caller id|callback number|telno|telnr|mobileno|\
             from number|to number|caller number|calling number|called number|dialled number|dialed number|wa id|sms number|mob|ph nbr|ph nr|ph no|ph num|phn num|phn no|phn nbr|phone day|hm phn|wk phn|home phn|work phn|cell phn|hm ph|wk ph|home ph|work ph|cell ph|mobile ph|bus ph")
         .examples(&["Call me on «5550 1234».", "«555 0132» (mobile)", "Mobil «0171/5550124»", "cell=«4155550132»", "phone bought 2024-01-15", "'phone': None, 'order': 12345678"]),
     PHONE.shape(r"0[1-9]\d{1,4} / \d{2,8}(?:[ -]\d{1,4}){0,3}").check(plausible::phone).context("phone|telephone|tel|mobile|mobil|fax|telefon|telefax")
@@ -75,7 +75,7 @@ pub(super) static ROWS: &[Row] = &[
     PERSON.check(plausible::capitalised_name).fields("fname|sn|nickname|maiden|driver name|profile name")
         .examples(&["MAIDEN: «Byron»", "sn: «Byron»", "sn: ABCDEF", "fname='notes'", "fname='Notes.txt'", "driver_name: sqlite"]),
     PERSON.check(couples::full_name_or_couple).fields(PERSONS).examples(&["Patient: «Ada Byron» came in", "To: «Ada Byron» <ada@example.org>", "author: ada", "owner: Example Corp"]),
-    LOCATION.check(plausible::place).weak_fields("city|city nm|cty|cty nm|town|town nm|locality|suburb|line1|line2|line3|line|house number|apartment|apt suite")
+    LOCATION.check(plausible::place).weak_fields("city|city nm|cty|cty nm|town|town nm|locality|suburb|village|hamlet|line1|line2|line3|line|house number|apartment|apt suite")
         .fields("street|street address|street name|address line|address line one|address line two|address line three|addr line|address ln|addr ln|adr line|adr ln|address1|address2|address3|addr1|addr2|addr3|po box|post office box|\
             home city|work city|business city|office city|other city|postal city|admin area2|ship city|bill city|cust city|place of birth|city of birth|town of birth|birthplace|birth location|stras|address full|extended address")
         .examples(&["street: «12 St. John Road, Flat 3»", "city: Paris"]),
@@ -89,6 +89,9 @@ pub(super) static ROWS: &[Row] = &[
     LOCATION.at("ship to |ship it to |send it to |deliver to |deliver it to |live at |lives at |living at |resides at |residing at |resident at |moved to |address is |wohnhaft in |wohnhaft: |wohnt in ").parts(postal::leading_address)
         .examples(&["Ship to «12 Fore Street, Truro, TR1 2AB» by Friday.", "I live at «9 Ash Road». Thanks", "He resides at «12 Fore Street».", "wohnhaft in «Lindenstraße 5, 10115 Berlin».", "moved to 12 Other Files"]),
     LOCATION.check(plausible::postcode).fields("zip|zip code|zip cd|zip postal|postal code|postal cd|postcode|postcode code|postal zone|p code|eircode|pstlz").examples(&["zip=«78750»", "zip: true"]),
+    // A program has routes too, and an atlas roads.
+    LOCATION.check(|value| value.starts_with(char::is_uppercase) && value.contains(' ') && plausible::place(value)).weak_fields("road|route|thoroughfare|premise")
+        .examples(&["phone: 555 0132\nroad: «Kiln Road»\n", "road: Kiln Road", "route: /home"]),
     // India's postcodes have six digits. Any other such code is a secret.
     LOCATION.check(|value| plausible::postcode(value) && checksums::digits(value).len() == 6).fields("pincode").examples(&["pincode=«560001»"]),
     // Alone they also mean an index and a title.

@@ -1,10 +1,12 @@
 //! Finds the name that heads a person's labelled lines: `## John Smith`, and below it `- Email: …`.
 
+mod html;
+
 use std::ops::Range;
 
 use aesp_data_types::rule::is_among;
 use aesp_decode::json::Leaf;
-use aesp_values::{everyday, given_names, mailbox::Mailbox, margins, named_lines, places, plausible};
+use aesp_values::{everyday, given_names, mailbox::Mailbox, margins, named_lines};
 
 use super::{
     Evidence,
@@ -13,6 +15,7 @@ use super::{
 };
 use crate::{
     hit::{Basis, Hit},
+    parts::Part,
     rule_names,
 };
 
@@ -22,10 +25,6 @@ const MAX_DISTANCE_BYTES: usize = 512;
 const MAX_JOB_LINES: usize = 3;
 const MAX_JOB_BYTES: usize = 80;
 const MAX_LEVEL: usize = 6;
-const CARD_ENDS: [&str; 10] =
-    ["</div", "</li", "</section", "</article", "</td", "<h1", "<h2", "<h3", "<h4", "<h5"];
-/// What follows a label in HTML.
-const LABEL_ENDS: [&str; 5] = [":", "</dt", "</th", "</label", "</td><td"];
 /// What stands between a person's name and her own details.
 #[rustfmt::skip]
 const SUBHEADINGS: [&str; 10] = [
@@ -124,6 +123,9 @@ impl<'d> Evidence<'d> {
             );
         }
         sections::join(&mut self.parts[first_part..], &mut sections);
+        // Otherwise the name would make the whole text her record.
+        let alone = sections.iter().filter(|section| !section.has_record);
+        self.parts.extend(alone.map(|section| Part::line(section.head.clone())));
         heads
             .into_iter()
             .zip(sections)
@@ -133,7 +135,7 @@ impl<'d> Evidence<'d> {
 }
 
 fn titles(text: &str, identifiers: &[Hit<'_>]) -> Vec<Title> {
-    let title = |hit| heading_above(text, hit).or_else(|| title_above(text, hit));
+    let title = |hit| html::heading_above(text, hit).or_else(|| title_above(text, hit));
     let mut titles: Vec<_> = identifiers.iter().filter_map(title).collect();
     titles.dedup_by(|next, first| {
         let is_same = next.name.start == first.name.start;
@@ -162,10 +164,7 @@ fn title_start(text: &str, name: usize) -> usize {
 /// Returns where the section ends whose heading has a name: in Markdown with its subsections or children, in HTML with its container.
 fn section_end(text: &str, name: usize) -> usize {
     if text[..name].ends_with('>') {
-        let below = &text[name..text.floor_char_boundary(name + 2 * MAX_DISTANCE_BYTES)];
-        let is_term = below.find('<').is_some_and(|tag| below[tag..].starts_with("</dt"));
-        let ends = if is_term { &["<dt", "</dl"][..] } else { &CARD_ENDS };
-        return name + ends.iter().filter_map(|tag| below.find(tag)).min().unwrap_or(below.len());
+        return html::card_end(text, name);
     }
     let marks = text[..name].trim_end_matches(' ');
     let level = marks.len() - marks.trim_end_matches('#').len();
@@ -191,6 +190,10 @@ fn title_above(text: &str, identifier: &Hit<'_>) -> Option<Title> {
         let line = margins::content(whole, true);
         let start = end - line.len();
         end -= whole.len();
+        // What stands above a mail ends the one before it.
+        if line.starts_with("From: ") || line.starts_with("From ") && line.contains('@') {
+            return None;
+        }
         if let Some(first_label) = first_label
             && let Some(name) = name_in(line)
         {
@@ -234,53 +237,6 @@ fn is_job(line: &str) -> bool {
     words.len() <= MAX_JOB_BYTES
         && words.starts_with(|first: char| first.is_uppercase() || first.is_ascii_digit())
         && !words.ends_with([',', '!', '?'])
-}
-
-/// Returns the last heading of HTML, or line in bold, before an identifier, if it has the form of a person's name.
-fn heading_above(text: &str, identifier: &Hit<'_>) -> Option<Title> {
-    let rest = &text[identifier.end..];
-    if !rest.starts_with('<') {
-        return None;
-    }
-    let floor = text.ceil_char_boundary(identifier.start.saturating_sub(MAX_DISTANCE_BYTES));
-    let before = &text[floor..identifier.start];
-    let content = |end: usize| before[..end].rfind('>').map(|tag| tag + 1..end);
-    let is_name = |name: &Range<usize>| {
-        plausible::full_name(&before[name.clone()]) && !places::names_place(&before[name.clone()])
-    };
-    let is_title = |end: &usize| {
-        let names_term = || content(*end).is_some_and(|name| given_names::has_given_name(&before[name]));
-        is_heading_end(&before[*end..])
-            || ((is_bold_line_end(&before[*end..])
-                || (before[*end..].starts_with("</dt")
-                    && (names_term() || has_two_definitions(&text[floor + end..]))))
-                && content(*end).is_some_and(|name| is_name(&name) && !is_form_heading(&before[name])))
-    };
-    let end = before.rmatch_indices("</").map(|(end, _)| end).find(is_title)?;
-    let name = content(end).filter(is_name)?;
-    let first_label = match LABEL_ENDS.iter().filter_map(|sign| before[end + 1..].find(sign)).min() {
-        Some(colon) => end + 1 + colon,
-        None if is_heading_end(&before[end..]) => return None,
-        None => end,
-    };
-    let style = if is_heading_end(&before[end..]) { Style::Heading } else { Style::Plain };
-    let title = Title::new(text, floor + name.start..floor + end, style, floor + first_label, identifier);
-    (title.is_confirmed || title.may_be_name(text, identifier)).then_some(title)
-}
-
-/// Returns whether a term has several definitions. One that has only one is rather its label.
-fn has_two_definitions(after: &str) -> bool {
-    let near = &after[..after.floor_char_boundary(MAX_DISTANCE_BYTES)];
-    near.split("<dt").next().unwrap_or_default().matches("<dd").nth(1).is_some()
-}
-
-fn is_heading_end(tag: &str) -> bool {
-    matches!(tag.as_bytes(), [b'<', b'/', b'h', b'1'..=b'6', ..])
-}
-
-fn is_bold_line_end(tag: &str) -> bool {
-    let after = tag.strip_prefix("</b>").or(tag.strip_prefix("</strong>"));
-    after.is_some_and(|after| ["<br", "</p", "</div"].iter().any(|end| after.trim_start().starts_with(end)))
 }
 
 /// Returns whether a line is a key of YAML or a section of INI, and has no word for a part of a form.
@@ -332,7 +288,7 @@ fn has_birth_date(below: &str) -> bool {
     let section =
         below[..below.floor_char_boundary(MAX_DISTANCE_BYTES)].split("\n#").next().unwrap_or_default();
     let card = section.split("<h").next().unwrap_or_default();
-    let last_tag = |line: &str| LABEL_ENDS[1..].iter().filter_map(|tag| line.rfind(tag)).max();
+    let last_tag = |line: &str| html::LABEL_ENDS[1..].iter().filter_map(|tag| line.rfind(tag)).max();
     let mut labels =
         card.split_inclusive('\n').filter_map(|line| Some(&line[..label_end(line).max(last_tag(line))?]));
     labels.any(|label| ["birth", "born", "dob", "geburt"].iter().any(|word| unlisted::has_word(label, word)))

@@ -186,3 +186,9 @@ fn hidden_values_stay_hidden_before_a_year_and_as_a_last_argument() {
         "connect(\"db\", \"root\", \"[PASSWORD]\")\n"
     );
 }
+
+#[test]
+fn a_hidden_name_stays_as_a_superclass_or_a_variables_type() {
+    let code = "import java.sql.Driver;\nclass A extends Handler {\n  Writer w;\n  int m = 1;\n}\n";
+    assert_eq!(after("last_name,plan\nHandler,gold\nWriter,gold\n")(code), code);
+}

@@ -89,3 +89,12 @@ fn a_repeated_number_may_be_a_float() {
     let masked = mask_with(&Detector::builtin(), json, &Hints::default());
     assert_eq!(masked, r#"{"account_number":"[US_BANK_NUMBER]","f":0,"g":87654321.5}"#);
 }
+
+#[test]
+fn a_road_counts_in_a_persons_address_and_a_products_name_is_no_key() {
+    check_texts(&[
+        "{\"email\":\"«EMAIL_ADDRESS a@b.io»\",\"address\":{\"road\":\"«LOCATION Kiln Road»\",\"village\":\"«LOCATION Quarndon»\"}}",
+        "{\"email\":\"«EMAIL_ADDRESS a@b.io»\",\"route\":\"/home\"}",
+        "Phone,Price,Storage\niPhone 15,799,128\nPixel 8,699,128\n",
+    ]);
+}

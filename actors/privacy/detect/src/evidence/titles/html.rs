@@ -1,0 +1,83 @@
+//! Finds the name that heads a person's card in HTML, and where the card ends.
+
+use std::ops::Range;
+
+use aesp_data_types::rule::is_among;
+use aesp_values::{given_names, places, plausible};
+
+use super::{MAX_DISTANCE_BYTES, SUBHEADINGS, Style, Title, is_form_heading};
+use crate::hit::Hit;
+
+const CONTAINER_ENDS: [&str; 5] = ["</div", "</li", "</section", "</article", "</td"];
+const TERM_ENDS: [&str; 2] = ["<dt", "</dl"];
+/// What follows a label.
+pub(super) const LABEL_ENDS: [&str; 5] = [":", "</dt", "</th", "</label", "</td><td"];
+
+/// Returns the last heading, line in bold or term before an identifier, if it has the form of a person's name.
+pub(super) fn heading_above(text: &str, identifier: &Hit<'_>) -> Option<Title> {
+    if !text[identifier.end..].starts_with('<') {
+        return None;
+    }
+    let floor = text.ceil_char_boundary(identifier.start.saturating_sub(MAX_DISTANCE_BYTES));
+    let before = &text[floor..identifier.start];
+    let content = |end: usize| before[..end].rfind('>').map(|tag| floor + tag + 1..floor + end);
+    let mut contents = before.rmatch_indices("</").filter_map(|(end, _)| content(end));
+    let name =
+        contents.find(|content| is_title(text, content)).filter(|name| is_name(&text[name.clone()]))?;
+    let is_heading = is_heading_end(&text[name.end..]);
+    let below = name.end + "<".len();
+    let first_label =
+        match LABEL_ENDS.iter().filter_map(|sign| text[below..identifier.start].find(sign)).min() {
+            Some(end) => below + end,
+            None if is_heading => return None,
+            None => name.end,
+        };
+    let style = if is_heading { Style::Heading } else { Style::Plain };
+    let title = Title::new(text, name, style, first_label, identifier);
+    (title.is_confirmed || title.may_be_name(text, identifier)).then_some(title)
+}
+
+/// Returns where the card ends that has a name: with its container, or at the next term or heading that isn't one of its own.
+pub(super) fn card_end(text: &str, name: usize) -> usize {
+    let below = &text[name..text.floor_char_boundary(name + 2 * MAX_DISTANCE_BYTES)];
+    let is_term = below.find('<').is_some_and(|tag| below[tag..].starts_with("</dt"));
+    let tags = if is_term { &TERM_ENDS[..] } else { &CONTAINER_ENDS };
+    let is_next_heading = |tag: &usize| {
+        let content = below[*tag..].split(['>', '<']).nth(2).unwrap_or_default();
+        below[tag + "<h".len()..].starts_with(|level: char| level.is_ascii_digit())
+            && !is_among(&SUBHEADINGS, content)
+    };
+    let heading = below.match_indices("<h").map(|(tag, _)| tag).find(is_next_heading);
+    name + tags.iter().filter_map(|tag| below.find(tag)).chain(heading).min().unwrap_or(below.len())
+}
+
+/// Returns whether an element's content heads what follows it.
+fn is_title(text: &str, content: &Range<usize>) -> bool {
+    let words = &text[content.clone()];
+    let after = &text[content.end..];
+    if is_heading_end(after) {
+        return !is_among(&SUBHEADINGS, words);
+    }
+    let is_term =
+        || after.starts_with("</dt") && (given_names::has_given_name(words) || has_two_definitions(after));
+    (is_bold_line_end(after) || is_term()) && is_name(words) && !is_form_heading(words)
+}
+
+fn is_name(words: &str) -> bool {
+    plausible::full_name(words) && !places::names_place(words)
+}
+
+/// Returns whether a term has several definitions. One that has only one is rather its label.
+fn has_two_definitions(after: &str) -> bool {
+    let near = &after[..after.floor_char_boundary(MAX_DISTANCE_BYTES)];
+    near.split("<dt").next().unwrap_or_default().matches("<dd").nth(1).is_some()
+}
+
+fn is_heading_end(tag: &str) -> bool {
+    matches!(tag.as_bytes(), [b'<', b'/', b'h', b'1'..=b'6', ..])
+}
+
+fn is_bold_line_end(tag: &str) -> bool {
+    let after = tag.strip_prefix("</b>").or(tag.strip_prefix("</strong>"));
+    after.is_some_and(|after| ["<br", "</p", "</div"].iter().any(|end| after.trim_start().starts_with(end)))
+}

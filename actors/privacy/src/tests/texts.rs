@@ -1,0 +1,44 @@
+//! In a text about several people, an erasure takes her values and leaves the others'.
+
+use super::*;
+
+const PEOPLE: [[&str; 4]; 3] = [
+    ["Anneke Vandersloot", "av@example.org", "+44 20 7946 0001", "1983-04-17"],
+    ["Bartosz Kwiatek", "bk@example.org", "+44 20 7946 1001", "1969-09-23"],
+    ["Carmela Zappone", "cz@example.org", "+44 20 7946 2001", "1992-12-05"],
+];
+
+#[tokio::test]
+async fn each_mail_ticket_card_and_line_of_a_log_is_its_own_persons() {
+    let tokens = regex::Regex::new("<[A-Z_]+_[0-9a-f]{16}>").unwrap();
+    for form in [
+        "/mail/a.eml:\nFrom: NAME <MAIL>\nTo: support@shop.example\nSubject: order\n\nHi, my phone is PHONE.\n\nNAME\n\n\n---\n",
+        "From: NAME <MAIL>\nTo: support@shop.example\nSubject: order\n\nHi, my phone is PHONE.\n\nBest regards,\nNAME\n\n",
+        "From MAIL Mon Jan  4 10:00:00 2027\nFrom: NAME <MAIL>\nTo: support@shop.example\n\nHi Dana,\n\nmy phone is PHONE.\nDate of birth: DAY\n\n-- \nNAME\n\n",
+        "Ticket 1\nRequester: NAME <MAIL>\nAssignee: Dana Fox <dana@shop.example>\n\nMy phone is PHONE.\n\n",
+        "INFO email=MAIL body={\"dob\":\"DAY\"}\n",
+        "level=info payload=\"{\\\"phone\\\":\\\"PHONE\\\"}\" email=\"MAIL\"\n",
+        "<h2>NAME</h2>\n<p>Date of birth: DAY</p>\n<h3>Contact</h3>\n<p>Email: MAIL</p>\n",
+        "<div><h2>NAME</h2>\n<dl><dt>Date of birth</dt><dd>DAY</dd></dl>\n<h3>Contact</h3><dl><dt>Email</dt><dd>MAIL</dd></dl></div>\n",
+    ] {
+        let filled = |[name, mail, phone, day]: [&str; 4]| {
+            form.replace("NAME", name).replace("MAIL", mail).replace("PHONE", phone).replace("DAY", day)
+        };
+        let fixture = Fixture::new().await;
+        let seen = fixture.tokenized(SESSION, &json!({ "text": PEOPLE.map(filled).concat() })).await;
+        let seen = seen["text"].as_str().unwrap();
+        assert!(PEOPLE.as_flattened().iter().all(|value| !seen.contains(value)), "{seen}");
+
+        fixture.erase(PEOPLE[1][1]).await.unwrap();
+        let mut left = String::new();
+        for token in tokens.find_iter(seen) {
+            let restored = fixture.restored(SESSION, json!(token.as_str()).to_string().as_bytes()).await;
+            left.extend(restored.ok().map(|value| value.to_string()));
+        }
+        for (index, person) in PEOPLE.into_iter().enumerate() {
+            for value in person.into_iter().filter(|value| filled(person).contains(value)) {
+                assert_eq!(left.contains(value), index != 1, "{value} in {form}");
+            }
+        }
+    }
+}
