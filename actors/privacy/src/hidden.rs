@@ -23,6 +23,7 @@ use crate::{
 
 /// How many values a session remembers. A result that would add more is refused.
 pub(crate) const MAX_HIDDEN: usize = 250_000;
+const MAX_NAME_WORDS: usize = 5;
 
 /// What one node knows of a session's hidden values. It is empty until a result is masked.
 #[derive(Default)]
@@ -92,6 +93,18 @@ impl Memory {
         shared
     }
 
+    /// Returns the fingerprint under which a name of several words has its owners, in any order. No search finds it.
+    fn whole_name(&self, name: &str) -> Option<Fingerprint> {
+        let words = name.split([' ', ',']).filter(|word| !word.is_empty());
+        let mut words = Vec::from_iter(words.take(MAX_NAME_WORDS + 1).map(str::to_lowercase));
+        if !(2..=MAX_NAME_WORDS).contains(&words.len()) {
+            return None;
+        }
+        words.sort_unstable();
+        // Stored fingerprints depend on this text.
+        self.remembered.fingerprint(&format!("aespname {}", words.join(" ")))
+    }
+
     fn add(&self, values: &[HiddenValue]) {
         for value in values {
             // The owners come first, so that no scan finds the value without them.
@@ -110,8 +123,10 @@ impl Memory {
 
 impl Earlier for Hidden {
     fn owners_of(&self, value: &str) -> Option<Ownership> {
-        let original = self.memory.remembered.original(value)?;
-        self.memory.owners().get(&original).cloned()
+        let whole_name = self.memory.whole_name(value).map(|fingerprint| fingerprint.loose);
+        let original = self.memory.remembered.original(value);
+        let owners = self.memory.owners();
+        whole_name.into_iter().chain(original).find_map(|hash| owners.get(&hash)).cloned()
     }
 
     fn owners_of_parts(&self, finding: &Finding) -> Option<Ownership> {
@@ -167,6 +182,17 @@ impl Hidden {
         }
     }
 
+    /// Notes whose the name is that a record has in several fields. Each part may have been somebody else's first.
+    fn add_whole_name(&mut self, part: &Finding, ownership: &Ownership) {
+        let name = ownership.whole_name.as_deref().filter(|name| *name != part.value);
+        let Some(fingerprint) = name.and_then(|name| self.memory.whole_name(name)) else { return };
+        if !self.has(&fingerprint, true) {
+            let Ownership { owners, erasers, .. } = ownership.clone();
+            let data_type = part.data_type.name.clone();
+            self.unsaved.insert(fingerprint.exact, HiddenValue { fingerprint, data_type, owners, erasers });
+        }
+    }
+
     /// Returns whether the value is known, and with owners if it now has some.
     fn has(&self, fingerprint: &Fingerprint, has_owners: bool) -> bool {
         if let Some(unsaved) = self.unsaved.get(&fingerprint.exact) {
@@ -206,6 +232,7 @@ impl CallData {
         if finding.place == Place::Continuation {
             return;
         }
+        hidden.add_whole_name(finding, ownership);
         for fingerprint in hidden.memory.remembered.further_fingerprints(finding) {
             hidden.add_cell(fingerprint, &finding.data_type.name);
         }

@@ -285,11 +285,17 @@ impl<'a> Party<'a> {
         let mut all = Vec::new();
         let people = self.sides.iter().filter(|side| side.shows_person()).count();
         let addressees = self.sides.iter().filter(|side| side.has_address()).count();
+        let named = self.sides.iter().filter(|side| !names_of(&side.members).is_empty()).count();
         for side in &self.sides {
             // A `Name` beside a sender's and a recipient's address may be either's.
             let is_unqualified =
                 side.members.iter().all(|member| member.finding.qualifier == Qualifier::None);
-            let is_left_over = (people > 1 && !side.shows_person())
+            // Most orders go to their buyer, whom nothing else in them names.
+            let is_only_addressee = named == 1
+                && !side.has_address()
+                && side.members.iter().all(|member| member.finding.qualifier == Qualifier::Shipping);
+            let is_left_over = is_only_addressee
+                || (people > 1 && !side.shows_person())
                 || (addressees > 1 && is_unqualified && !side.has_address());
             for member in &side.members {
                 let mut ownership = side.ownership(member);

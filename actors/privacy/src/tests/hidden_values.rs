@@ -424,3 +424,22 @@ async fn her_export_and_her_hold_cover_the_national_form_of_her_number_in_a_late
     let restored = fixture.restored(SESSION, seen.to_string().as_bytes()).await.unwrap();
     assert_eq!(restored, ticket);
 }
+
+#[tokio::test]
+async fn her_full_name_is_hers_also_if_others_had_its_parts_first() {
+    let fixture = Fixture::new().await;
+    let values = HiddenValues::default();
+    let customers = json!([
+        { "first_name": "Anna", "last_name": "Trewhella", "email": "b1@example.org", "manager": "Anna Polkinghorne" },
+        { "first_name": "Jory", "last_name": "Polkinghorne", "email": "b2@example.org" },
+        { "first_name": "Anna", "last_name": "Polkinghorne", "email": "b3@example.org" },
+    ]);
+    answer(&fixture, &values, &customers, Action::Tokenize).await;
+    let order =
+        answer(&fixture, &values, &json!({ "ship_name": "Polkinghorne, Anna" }), Action::Tokenize).await;
+
+    fixture.erase("b2@example.org").await.unwrap();
+    assert!(fixture.reverses(SESSION, &order["ship_name"]).await);
+    fixture.erase("b3@example.org").await.unwrap();
+    assert!(!fixture.reverses(SESSION, &order["ship_name"]).await);
+}

@@ -42,3 +42,15 @@ async fn each_mail_ticket_card_and_line_of_a_log_is_its_own_persons() {
         }
     }
 }
+
+#[tokio::test]
+async fn the_only_name_in_her_order_is_left_for_her_review() {
+    let fixture = Fixture::new().await;
+    let delivery = json!({ "name": "Kerensa Vosper", "street": "9 Dock Road", "phone": "+44 7700 900773" });
+    fixture.tokenized(SESSION, &json!([{ "buyer_email": "kv@example.org", "ship_to": delivery }])).await;
+    let subject = fixture.subject("kv@example.org").await;
+    let found = fixture.store.run(move |tx| Box::pin(tokens_of(tx, TENANT, SESSION, subject, None))).await;
+    let mut doubtful = Vec::from_iter(found.unwrap().doubtful.into_iter().map(|one| one.value));
+    doubtful.sort();
+    assert_eq!(doubtful, ["+44 7700 900773", "9 Dock Road", "Kerensa Vosper"]);
+}
