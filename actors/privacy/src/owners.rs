@@ -14,6 +14,7 @@ mod entries;
 mod events;
 mod file_names;
 mod folds;
+mod leading;
 mod lists;
 mod log_lines;
 mod mails;
@@ -137,6 +138,7 @@ impl Owners {
         // A chunk of a stream may be one row of a table.
         if !look_up.is_streamed {
             sole::link(&mut owners.values, raw, &parties);
+            leading::link(&mut owners.values, &parties);
             entries::link(&mut owners.values, &parties);
             nested::link(&mut owners.values, &parties);
             events::link(&mut owners.values, raw, &parties);

@@ -49,8 +49,6 @@ struct Candidate {
     data_type: String,
     /// Without its differences of spelling.
     value: String,
-    /// The value's pseudonym, if it identifies.
-    identifier: Option<PrincipalId>,
     /// Whom it is erased with.
     subjects: Vec<PrincipalId>,
 }
@@ -85,7 +83,7 @@ impl<'a> Survey<'a> {
 
     pub(super) fn add(&mut self, token: &OpenToken) {
         let identifier = identifier_of(self.keys, token);
-        if self.values.subject_type.as_ref() == Some(&token.data_type) {
+        if self.values.subject_type.as_deref().unwrap_or("EMAIL_ADDRESS") == token.data_type {
             self.other_people.extend(identifier.filter(|one| !self.identifiers.contains(one)));
         }
         let value = unspelled(&token.value);
@@ -103,18 +101,12 @@ impl<'a> Survey<'a> {
         }
         let data_type = token.data_type.clone();
         let subjects = token.ownership.all();
-        self.candidates.push(Candidate { data_type, value, identifier, subjects });
+        self.candidates.push(Candidate { data_type, value, subjects });
     }
 
     /// Counts the session whose tokens were added.
     pub(super) fn end_session(&mut self, session: SessionId) {
         let candidates = std::mem::take(&mut self.candidates);
-        if self.values.subject_type.is_none() {
-            for candidate in &candidates {
-                let others = candidate.subjects.iter().filter(|one| Some(**one) != candidate.identifier);
-                self.other_people.extend(others);
-            }
-        }
         let (linked, mut unlinked): (Vec<_>, Vec<_>) =
             candidates.into_iter().partition(|candidate| self.is_anothers(candidate));
         let others_values: HashSet<&str> = linked.iter().map(|candidate| candidate.value.as_str()).collect();
@@ -137,7 +129,7 @@ impl<'a> Survey<'a> {
     }
 
     /// A second address shows a second person, but a phone number beside no address may be hers. If the subject's identifier has no
-    /// token, its type is unknown, and any other identifier has to do.
+    /// token, its type is unknown, and only an address does.
     fn is_anothers(&self, candidate: &Candidate) -> bool {
         candidate.subjects.iter().any(|one| self.other_people.contains(one))
     }

@@ -16,6 +16,8 @@ async fn each_mail_ticket_card_and_line_of_a_log_is_its_own_persons() {
         "From: NAME <MAIL>\nTo: support@shop.example\nSubject: order\n\nHi, my phone is PHONE.\n\nBest regards,\nNAME\n\n",
         "From MAIL Mon Jan  4 10:00:00 2027\nFrom: NAME <MAIL>\nTo: support@shop.example\n\nHi Dana,\n\nmy phone is PHONE.\nDate of birth: DAY\n\n-- \nNAME\n\n",
         "Ticket 1\nRequester: NAME <MAIL>\nAssignee: Dana Fox <dana@shop.example>\n\nMy phone is PHONE.\n\n",
+        "teacher_name,teacher_email,phone,dob,school_email\nNAME,MAIL,PHONE,DAY,office@school.example\n\n",
+        "doctor_name,doctor_email,phone,dob\nNAME,MAIL,PHONE,DAY\n\n",
         "INFO email=MAIL body={\"dob\":\"DAY\"}\n",
         "level=info payload=\"{\\\"phone\\\":\\\"PHONE\\\"}\" email=\"MAIL\"\n",
         "<h2>NAME</h2>\n<p>Date of birth: DAY</p>\n<h3>Contact</h3>\n<p>Email: MAIL</p>\n",
@@ -45,12 +47,17 @@ async fn each_mail_ticket_card_and_line_of_a_log_is_its_own_persons() {
 
 #[tokio::test]
 async fn the_only_name_in_her_order_is_left_for_her_review() {
-    let fixture = Fixture::new().await;
     let delivery = json!({ "name": "Kerensa Vosper", "street": "9 Dock Road", "phone": "+44 7700 900773" });
-    fixture.tokenized(SESSION, &json!([{ "buyer_email": "kv@example.org", "ship_to": delivery }])).await;
-    let subject = fixture.subject("kv@example.org").await;
-    let found = fixture.store.run(move |tx| Box::pin(tokens_of(tx, TENANT, SESSION, subject, None))).await;
-    let mut doubtful = Vec::from_iter(found.unwrap().doubtful.into_iter().map(|one| one.value));
-    doubtful.sort();
-    assert_eq!(doubtful, ["+44 7700 900773", "9 Dock Road", "Kerensa Vosper"]);
+    let table = "email,shipping_name,shipping_address,shipping_phone\nkv@example.org,Kerensa Vosper,9 Dock Road,+44 7700 900773\n";
+    for order in [json!([{ "buyer_email": "kv@example.org", "ship_to": delivery }]), json!({ "text": table })]
+    {
+        let fixture = Fixture::new().await;
+        fixture.tokenized(SESSION, &order).await;
+        let subject = fixture.subject("kv@example.org").await;
+        let found =
+            fixture.store.run(move |tx| Box::pin(tokens_of(tx, TENANT, SESSION, subject, None))).await;
+        let mut doubtful = Vec::from_iter(found.unwrap().doubtful.into_iter().map(|one| one.value));
+        doubtful.sort();
+        assert_eq!(doubtful, ["+44 7700 900773", "9 Dock Road", "Kerensa Vosper"], "{order}");
+    }
 }

@@ -125,3 +125,18 @@ async fn left_after_her_erasure(text: &str) -> Vec<String> {
     }
     Vec::from_iter(left)
 }
+
+#[tokio::test]
+async fn a_record_with_only_a_number_counts_also_if_her_address_has_no_token() {
+    let fixture = Fixture::new().await;
+    let mut data = fixture.call(SESSION).await;
+    let arguments = json!({ "email": ADA }).to_string();
+    let findings = data.detector.scan(arguments.as_bytes(), &Hints::default()).unwrap();
+    data.note_look_up(arguments.as_bytes(), &findings, &HashMap::new());
+    masked(&mut data, &json!({ "city": "Truro", "zip": "TR1 2AB" }), None, Action::Tokenize);
+    fixture.keep(&mut data).await;
+    fixture.tokenized(SESSION, &json!({ "user_id": 4, "full_name": "Ada Byron", "phone": PHONE })).await;
+
+    let left = fixture.erase(ADA).await.unwrap().still_reversible;
+    assert_eq!(left, [unlinked("PERSON", 1), unlinked("PHONE_NUMBER", 1)]);
+}
