@@ -14,12 +14,13 @@ pub(super) fn link(values: &mut HashMap<FindingKey, Ownership>, raw: &[u8], part
     let mut in_order = Vec::from_iter(parties.iter().filter(|party| party.is_main));
     in_order.sort_by_key(|party| party.members.first().map(|first| first.finding.span.start));
     for pair in in_order.windows(2) {
-        let (person, body) = if pair[0].has_address() { (pair[0], pair[1]) } else { (pair[1], pair[0]) };
-        let (Some(last), Some(first)) = (pair[0].members.last(), pair[1].members.first()) else { continue };
+        let Some(person) = pair.iter().find(|party| party.has_address()) else { continue };
+        let Some(body) = pair.iter().find(|party| !party.has_address()) else { continue };
+        let Some(last) = pair[0].members.last() else { continue };
+        let Some(first) = pair[1].members.first() else { continue };
         let is_assigned = |finding: &Finding| is_address(finding) && follows_equals(raw, finding);
         if person.shape == Shape::Person
             && person.members.iter().any(|member| is_assigned(member.finding))
-            && !body.has_address()
             && share_line(raw, last.finding, first.finding)
         {
             for member in body.members.iter().filter(|member| is_new(member)) {
