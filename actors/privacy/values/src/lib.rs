@@ -42,6 +42,7 @@ pub mod places;
 pub mod plausible;
 pub mod postal;
 pub mod private_keys;
+pub mod quotes;
 pub mod settings;
 pub mod source_code;
 pub mod speakers;

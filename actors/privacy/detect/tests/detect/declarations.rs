@@ -192,3 +192,17 @@ fn a_hidden_name_stays_as_a_superclass_or_a_variables_type() {
     let code = "import java.sql.Driver;\nclass A extends Handler {\n  Writer w;\n  int m = 1;\n}\n";
     assert_eq!(after("last_name,plan\nHandler,gold\nWriter,gold\n")(code), code);
 }
+
+#[test]
+fn a_value_in_its_languages_quotation_marks_stays_hidden_without_them() {
+    for first in [
+        "Nachname: „Zellweger“\nPasswort: „Xq82kkz0pw“\n",
+        "last_name: « Zellweger »\npassword: «Xq82kkz0pw»\n",
+    ] {
+        assert_eq!(
+            after(first)("It was Zellweger, with Xq82kkz0pw."),
+            "It was [PERSON], with [PASSWORD].",
+            "{first}"
+        );
+    }
+}
