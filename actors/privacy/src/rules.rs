@@ -280,6 +280,20 @@ impl Rules {
         self.rules.iter().find(matches).map(|rule| rule.action)
     }
 
+    /// Returns whether a tool's calls would be masked less under a new name.
+    #[must_use]
+    pub fn weaken_on_rename(&self, old: &str, new: &str) -> bool {
+        let weakens = |data: &DataType, direction| {
+            let before = self.action(data, direction, old);
+            !before.passes() && self.action(data, direction, new) < before
+        };
+        (self.finds_names(old) && !self.finds_names(new))
+            || self
+                .detector
+                .types()
+                .any(|data| weakens(data, Direction::Results) || weakens(data, Direction::Arguments))
+    }
+
     /// Returns whether they have a preset.
     #[must_use]
     pub fn has_preset(&self) -> bool {

@@ -101,6 +101,11 @@ impl<'a> Renames<'a> {
         !self.moved.is_empty()
     }
 
+    /// Returns the present and the new name of each tool that gets one.
+    pub fn moves(&self) -> impl Iterator<Item = [&str; 2]> {
+        self.moved.iter().map(|rename| [rename.old.contract().name(), rename.new.name()])
+    }
+
     /// Returns the toolsets that the upgrade would widen.
     #[must_use]
     pub fn widenings(&self) -> Vec<Widening> {

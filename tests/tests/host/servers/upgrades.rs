@@ -320,3 +320,38 @@ async fn the_version_that_a_refused_import_advises_can_be_activated() {
     assert!(said.contains("aesp server upgrade wiki") && said.contains("--contract 2.0.0"), "{said}");
     wiki.run(&format!("{import} --contract 2.0.0")).await;
 }
+
+#[tokio::test]
+async fn a_new_prefix_waits_for_the_privacy_rules_that_name_the_old_one() {
+    let wiki = Wiki::new().await;
+    let bridge = wiki.bridge().await;
+    let tools = [tool("read", "Reads a page.", &[])];
+    wiki.report(&bridge, &tools).await;
+    wiki.upgrade().await;
+    let folder = tempfile::tempdir().unwrap();
+    let enable = async |names: &str| {
+        let path = folder.path().join("rules.toml");
+        std::fs::write(
+            &path,
+            format!("[[rules]]\nlabels = ['pii']\ntools = [{names}]\naction = 'tokenize'\n"),
+        )
+        .unwrap();
+        wiki.run(&format!("privacy enable --file {}", path.display())).await;
+    };
+    enable("'w_*'").await;
+
+    bridge
+        .handle()
+        .report_server_tools("wiki", json!({"tools": tools, "prefix": "v_"}).to_string().into_bytes());
+    let refusal = until("the upgrade is refused", async || {
+        let outcome = wiki.upgrade_as(&wiki.0.administrator).await;
+        let refusal = outcome.err().filter(|error| error.to_string().contains("privacy rules"));
+        refusal.ok_or_else(|| anyhow::anyhow!("the Host hasn't the new list yet"))
+    });
+    let refusal = refusal.await.unwrap().to_string();
+    assert!(refusal.contains("w_read") && refusal.contains("v_read"), "{refusal}");
+    assert_eq!(wiki.versions("active").await.len(), 1);
+
+    enable("'w_*', 'v_*'").await;
+    assert!(wiki.upgrade().await.changes.iter().any(|change| change.name == "v_read" && change.applied));
+}
