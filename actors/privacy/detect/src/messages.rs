@@ -3,12 +3,12 @@
 use std::ops::Range;
 
 use aesp_records::is_among;
-use aesp_values::passwords;
+use aesp_values::{nearby_names, passwords};
 
 use crate::{rule_names, text::Scan};
 
 /// A part of each such message.
-pub(crate) const SIGNS: [&str; 6] = ["' for key '", "' for column '", "changed ", "updated ", " -> ", " → "];
+pub(crate) const SIGNS: [&str; 7] = ["name is ", "' for key '", "' for column '", "changed ", "updated ", " -> ", " → "];
 /// How much of its line is read on each side of a sign.
 const LINE_BYTES: usize = 128;
 /// What frameworks add to a column's name to name its index.
@@ -32,6 +32,7 @@ impl Scan<'_, '_> {
         let after = after.split(['\r', '\n']).next().unwrap_or(after);
         let message = match text.as_bytes()[sign.start] {
             b'\'' => rejection(before, after),
+            b'n' | b'N' => introduction(before, after),
             b' ' => arrow(before, after),
             _ => sentence(before, after),
         };
@@ -60,6 +61,11 @@ fn rejection<'t>(before: &'t str, after: &'t str) -> Option<Message<'t>> {
     let (name, _) = after.split_once('\'')?;
     let field = INDEX_ENDINGS.iter().find_map(|ending| name.strip_suffix(ending)).unwrap_or(name);
     Some(Message { field, values: vec![value] })
+}
+
+/// Reads `my name is Ann Trew`.
+fn introduction<'t>(before: &str, after: &'t str) -> Option<Message<'t>> {
+    Some(Message { field: "full_name", values: vec![nearby_names::own_name(before, after)?] })
 }
 
 /// Reads `field: old -> new`. A function's signature has a bracket before its arrow.

@@ -173,7 +173,7 @@ impl Remembered {
         let national =
             if finding.data_type.name == "PHONE_NUMBER" { phones::national(&finding.value) } else { None };
         let significant = national.as_ref().and_then(|_| phones::significant(&finding.value));
-        let postcode = postal::is_distinct_postcode(&finding.value).then(|| finding.value.replace(' ', ""));
+        let postcode = postal::joined_postcode(&finding.value);
         let dialled = national.is_some().then(|| finding.value.replacen('+', "00", 1));
         let padded = padded_date(&finding.data_type, &finding.value);
         let values = [

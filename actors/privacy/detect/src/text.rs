@@ -328,15 +328,8 @@ impl<'d, 't> Scan<'d, 't> {
                 .for_each(|item| self.value_as_written(rule, start + item.start, start + item.end, basis));
         }
         let value = if rule.data_type.is_secret() { value } else { without_zero_fraction(value) };
-        if let Some(inside) = aesp_values::quotes::inside(value) {
+        if let Some(inside) = aesp_values::quotes::inside(value, rule.data_type.is_secret()) {
             return self.value_as_written(rule, start + inside.start, start + inside.end, basis);
-        }
-        // SQL's `quote` adds these.
-        if let Some(inside) = value.strip_prefix('\'').and_then(|rest| rest.strip_suffix('\''))
-            && !rule.data_type.is_secret()
-            && !inside.trim_start().starts_with('\'')
-        {
-            return self.value_as_written(rule, start + 1, start + 1 + inside.len(), basis);
         }
         if let Some(default) = defaults::literal(value)
             && rule.data_type.is_secret()

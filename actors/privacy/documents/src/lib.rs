@@ -1,9 +1,10 @@
 //! Reads markup, contacts, calendars, mail, HL7, X12 and TOON as records with keys. `aesp-records` calls it beside its other readers.
 //!
-//! The public modules read the output of one program each.
+//! The public modules read the output of one program, or one kind of text, each.
 
 pub mod blame;
 mod cards;
+pub mod escaped;
 mod hl7;
 mod lines;
 mod mail;

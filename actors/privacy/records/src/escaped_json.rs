@@ -33,11 +33,18 @@ fn ends_query_value(sign: char) -> bool {
     sign <= ' ' || "&\"<>;#\\".contains(sign)
 }
 
-/// Adds each value of a query that has an encoded `?`: `next=%2Freset%3Ftoken%3D…`.
+/// Returns whether a text begins with the encoded sign or quote of a pair, and not with a URL's `://` or base64's padding.
+fn begins_with_sign(text: &str) -> bool {
+    let is_followed = || text[3..].starts_with(|next: char| next.is_alphanumeric() || "%+".contains(next));
+    let is_sign = ["%3D", "%3A", "%27"].iter().any(|sign| begins_with(text, sign));
+    is_sign && is_followed() && !begins_with(&text[3..], "%2F") && !begins_with(&text[3..], "%3D")
+}
+
+/// Adds each value of a query that has encoded pairs: `next=%2Freset%3Ftoken%3D…`, `q=last_name%3AByron`.
 fn nested_queries(text: &str, records: &mut Records<'_>) {
     let mut read_to = 0;
     for at in memchr::memchr_iter(b'%', text.as_bytes()) {
-        if at < read_to || !begins_with(&text[at..], "%3F") {
+        if at < read_to || !begins_with_sign(&text[at..]) {
             continue;
         }
         let before = text[read_to..at].trim_end_matches(|sign| sign != '=' && !ends_query_value(sign));

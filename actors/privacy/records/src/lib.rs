@@ -6,6 +6,7 @@
 //! [`slots()`] goes the other way: it says how a value has to be written at a place of a text.
 
 mod angle_brackets;
+mod bound_arguments;
 mod code;
 mod config;
 mod dashes;

@@ -17,7 +17,7 @@ mod wrappers;
 
 use std::ops::Range;
 
-use aesp_documents::{blame, multipart, passwd, php, snapshot};
+use aesp_documents::{blame, escaped, multipart, passwd, php, snapshot};
 use aesp_record_model::{Escapes, Event, Form, Input, Records, Vocabulary, words::begins_with};
 
 use self::{
@@ -25,6 +25,7 @@ use self::{
     sections::{Margin, Section},
 };
 use crate::{
+    bound_arguments,
     code::{self, Language, Passage, Role, Syntax},
     config, dashes, database_logs, escaped_json, forms, headed, leaders, printed_strings, redis,
     side_by_side, sql_cases, statement_logs, tables,
@@ -46,6 +47,7 @@ pub fn read<'t>(text: &'t str, vocabulary: &dyn Vocabulary) -> Records<'t> {
     }
     read_text(Input { start: at, ..input }, None, 0, &mut records);
     escaped_json::read(text, &mut records);
+    escaped::read(text, &mut records);
     blame::authors(input, &mut records);
     statement_logs::read(input, &mut records);
     read_answers(input, &mut records);
@@ -257,7 +259,10 @@ fn read_source<'t>(input: Input<'t, '_>, language: Language, depth: usize, recor
     let mut documentation = passages::Documentation::default();
     for Passage { range, role } in passages {
         match role {
-            Role::Text => read_text(input.part(range), None, depth + 1, &mut inner),
+            Role::Text => {
+                bound_arguments::read(input, range.clone(), records);
+                read_text(input.part(range), None, depth + 1, &mut inner);
+            }
             Role::Documentation => documentation.read(input.part(range), records),
             Role::Data => read_data(input.part(range), depth + 1, &mut inner),
         }

@@ -47,6 +47,8 @@ impl Date {
             .or_else(|| Self::before_year(text, year, &digits))
             .or_else(|| Self::without_signs(text, year, &digits))
             .or_else(|| Self::with_units(text, year, &digits))
+            .or_else(|| Self::as_arguments(text, year, &digits))
+            .or_else(|| Self::after_time(text, year, &digits))
             .filter(|date| date.is_valid(text))
     }
 
@@ -75,6 +77,37 @@ impl Date {
         let (month, start) = number_before('月', text.len() - rest.len())?;
         let (day, end) = number_before('日', start)?;
         Some(Self { span: digits.start..end, year, month, day, is_ambiguous: false })
+    }
+
+    /// Reads `date(1981, 1, 2)`, as Python prints a date, and `[1981,1,2]`, as Jackson writes one.
+    fn as_arguments(text: &str, year: u16, digits: &Range<usize>) -> Option<Self> {
+        let number_after = |comma: usize| {
+            let rest = text[comma..].strip_prefix(',')?;
+            let start = text.len() - rest.strip_prefix(' ').unwrap_or(rest).len();
+            let end = run_end(text.as_bytes(), start, |byte| byte.is_ascii_digit());
+            Some((number(&text[start..end])?, end))
+        };
+        let (month, comma) = number_after(digits.end)?;
+        let (day, end) = number_after(comma)?;
+        let is_enclosed = text[..digits.start].ends_with(['(', '[']);
+        is_enclosed.then_some(Self { span: digits.start..end, year, month, day, is_ambiguous: false })
+    }
+
+    /// Reads `Jan  2 00:00:00 1981`, as C and Java print a date. Java puts a zone before the year.
+    fn after_time(text: &str, year: u16, digits: &Range<usize>) -> Option<Self> {
+        let zone_end = text[..digits.start].strip_suffix(' ')?.len();
+        let zone = run_start(text.as_bytes(), zone_end, MAX_WORD_BYTES, |byte| byte.is_ascii_uppercase());
+        let before = text[..zone].strip_suffix(' ').unwrap_or(&text[..zone]);
+        let day = word_before(text, before.strip_suffix("00:00:00")?.len())?;
+        let month = word_before(text, day.start)?;
+        let span = month.start..digits.end;
+        Some(Self {
+            span,
+            year,
+            month: month_named(&text[month])?,
+            day: number(&text[day])?,
+            is_ambiguous: false,
+        })
     }
 
     /// Reads `02JAN1981`, as SAS prints a date.

@@ -19,6 +19,7 @@ pub mod credentials;
 pub mod dates;
 pub mod defaults;
 pub mod diffs;
+pub mod entries;
 pub mod everyday;
 pub mod file_names;
 pub mod given_names;

@@ -63,6 +63,17 @@ pub fn name_before_detail(text: &str, detail: usize) -> Option<Range<usize>> {
     (is_person(value) && !everyday::is_business_phrase(value)).then(|| name.clone())
 }
 
+/// Returns the name after the words `name is`, if they follow `my`, `her last` or their like.
+pub fn own_name<'t>(before: &str, after: &'t str) -> Option<&'t str> {
+    let kinds = ["sur", "last ", "first ", "full ", "maiden ", "family "];
+    let before = kinds.iter().find_map(|kind| before.strip_suffix(kind)).unwrap_or(before);
+    let owner = before.strip_suffix(' ')?.rsplit(|sign: char| !sign.is_alphabetic()).next()?;
+    let words = runs(after, 0..after.len()).into_iter().next().filter(|words| words[0].start == 0)?;
+    let last = words.iter().take(MAX_NAME_WORDS).rfind(|word| after[word.start..].starts_with(char::is_uppercase))?;
+    let name = after[..last.end].trim_end_matches(" I").trim_end_matches(" I'm");
+    (is_among(&["my", "her", "his"], owner) && name.contains(char::is_lowercase)).then_some(name)
+}
+
 /// Returns whether a word is like `45` or `45F`.
 fn is_age(word: &str) -> bool {
     word.trim_end_matches(['F', 'M']).parse::<u8>().is_ok()

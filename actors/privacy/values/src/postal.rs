@@ -47,7 +47,8 @@ static FLAT: LazyLock<Regex> =
 const ADDRESS_VERBS: [&str; 8] = ["send", "sent", "ship", "shipped", "deliver", "delivered", "post", "live"];
 /// Kinds of street, abbreviated and written out.
 #[rustfmt::skip]
-const ENDINGS: [[&str; 2]; 8] = [
+const ENDINGS: [[&str; 2]; 14] = [
+    ["Cres", "Crescent"], ["Cl", "Close"], ["Sq", "Square"], ["Ter", "Terrace"], ["Hwy", "Highway"], ["Pkwy", "Parkway"],
     ["St", "Street"], ["Rd", "Road"], ["Ave", "Avenue"], ["Ln", "Lane"], ["Dr", "Drive"], ["Blvd", "Boulevard"], ["Ct", "Court"], ["Pl", "Place"],
 ];
 const DWELLINGS: [&str; 7] = ["apt", "apartment", "unit", "suite", "ste", "flat", "floor"];
@@ -88,6 +89,12 @@ pub fn is_postcode(value: &str) -> bool {
 /// Returns whether all of a value is a British or Canadian postcode, whose form little else has.
 pub fn is_distinct_postcode(value: &str) -> bool {
     value.starts_with(char::is_uppercase) && value.contains(' ') && is_postcode(value)
+}
+
+/// Returns a postcode that has letters without its space.
+pub fn joined_postcode(value: &str) -> Option<String> {
+    let is_lettered = value.contains(' ') && value.contains(char::is_uppercase);
+    (is_lettered && is_postcode(value)).then(|| value.replace(' ', ""))
 }
 
 /// Returns whether a value may end with a British postcode. [`has_house`] then needs no key.

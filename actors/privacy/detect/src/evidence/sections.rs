@@ -3,12 +3,9 @@
 use std::ops::Range;
 
 use aesp_decode::json::Leaf;
-use aesp_values::named_lines;
+use aesp_values::entries::{self, Entry, MAX_BLOCK_BYTES};
 
 use crate::{hit::Hit, parts::Part};
-
-/// A longer paragraph is no block of one person's details.
-const MAX_BLOCK_BYTES: usize = 400;
 
 /// The lines about one person. Offsets are the input's.
 pub(super) struct Section {
@@ -58,23 +55,19 @@ pub(super) fn join(parts: &mut [Part], sections: &mut [Section]) {
     }
 }
 
-/// Returns the bullets that have a mailbox, and lines below them: `- Ann Trew <ann@example.org>`.
-pub(super) fn of_bullets(string: &Leaf<'_>, identifiers: &[Hit<'_>]) -> Vec<Section> {
-    let text = string.text;
-    let of_mailbox = |address: &Hit<'_>| {
-        let end = text.len() - text[address.end..].strip_prefix('>')?.trim_start_matches('\r').len();
-        let near = text.ceil_char_boundary(address.start.saturating_sub(MAX_BLOCK_BYTES));
-        let start = text[near..address.start].rfind('\n').map_or(near, |at| near + at + 1);
-        let last = if text[end..].starts_with('\n') { item_end(text, start..end) } else { end };
-        (last > end).then(|| Section {
-            start: string.in_input(start),
-            head: string.in_input(start)..string.in_input(end),
-            own_end: string.in_input(end),
-            end: string.in_input(last),
+/// Returns the entries of several lines that have one e-mail address: bullets with a mailbox, and those of logs and scripts.
+pub(super) fn of_entries(string: &Leaf<'_>, identifiers: &[Hit<'_>]) -> Vec<Section> {
+    let entry = |address: &Hit<'_>| {
+        let Entry { lines, head_end, own_end } = entries::around(string.text, address.start..address.end)?;
+        Some(Section {
+            start: string.in_input(lines.start),
+            head: string.in_input(lines.start)..string.in_input(head_end),
+            own_end: string.in_input(own_end),
+            end: string.in_input(lines.end),
             has_record: false,
         })
     };
-    identifiers.iter().filter_map(of_mailbox).collect()
+    identifiers.iter().filter_map(entry).collect()
 }
 
 /// Returns where the details end that follow a line with nothing but a name. `hits` are in order, from that name on.
@@ -92,17 +85,4 @@ pub(super) fn contact_block_end(text: &str, line: Range<usize>, hits: &[Hit<'_>]
         hit.end <= limit && addresses <= 1 && (hit.data_type.name != "PERSON" || hit.start < line.end)
     });
     own.last().map(|last| last.end.max(line.end))
-}
-
-/// Returns where a line ends, with the lines that are indented below it if it is an item of a list.
-pub(super) fn item_end(text: &str, line: Range<usize>) -> usize {
-    let indent = |line: &str| line.len() - line.trim_start_matches([' ', '\t']).len();
-    let own = &text[line.clone()];
-    let item = &own[indent(own)..];
-    if named_lines::without_bullet(item).len() == item.len() {
-        return line.end;
-    }
-    let below = text[line.end..text.floor_char_boundary(line.end + MAX_BLOCK_BYTES)].split('\n').skip(1);
-    let children = below.take_while(|child| indent(child) > indent(own));
-    line.end + children.map(|child| child.len() + 1).sum::<usize>()
 }

@@ -16,6 +16,7 @@ use aesp_decode::{
     replay::replay,
 };
 use aesp_records::{Escapes, Event, Form, Vocabulary, has_identifier};
+use aesp_values::entries::item_end;
 
 use super::{
     Evidence, addressees, contacts,
@@ -24,7 +25,7 @@ use super::{
     maps::Map,
     plain_copy,
     scope::{NAMES_PERSON, PERSONAL, Scope},
-    sections::{self, contact_block_end, item_end},
+    sections::{self, contact_block_end},
     short_forms,
     values::is_long_number,
 };
@@ -205,7 +206,7 @@ impl<'d> Evidence<'d> {
             let first_part = self.parts.len();
             self.judge_events(scope, events, string)?;
             heads = self.add_titles(string, &details, first_part);
-            sections::join(&mut self.parts[first_part..], &mut sections::of_bullets(string, &identifiers));
+            sections::join(&mut self.parts[first_part..], &mut sections::of_entries(string, &identifiers));
             self.scratch.extend(take(&mut self.patterns).into_rest());
         }
         let has_lines = memchr::memchr(b'\n', string.text.as_bytes()).is_some();
@@ -339,7 +340,7 @@ impl<'d> Evidence<'d> {
         let is_outermost = value.within.is_some_and(|within| within.written.is_none());
         let is_escaped = |written: Written| match written.escapes {
             Escapes::Backslash | Escapes::Doubled(_) | Escapes::References | Escapes::Shell => true,
-            Escapes::Percent => value.text.starts_with(['{', '[']) || value.text.contains('?'),
+            Escapes::Percent => value.text.starts_with(['{', '[']) || value.text.contains(['=', ':', '\'']),
             _ => false,
         };
         if !is_outermost || value.form() != Form::Data || !value.written.is_some_and(is_escaped) {
@@ -377,8 +378,9 @@ fn may_be_address(value: &Leaf<'_>) -> bool {
 
 /// Returns a value of a query string or a form with its spaces. In a secret or an e-mail address a plus is more likely itself.
 fn with_spaces(key: Key<'_>, value: &Leaf<'_>) -> Option<String> {
-    if value.text.starts_with(['{', '[']) && value.written?.escapes == Escapes::Percent {
-        // JSON may have any value, so a plus that was encoded stays.
+    let is_document = value.text.starts_with(['{', '[']) || value.name().is_empty();
+    if is_document && value.written?.escapes == Escapes::Percent {
+        // A document may have any value, so a plus that was encoded stays.
         let is_space = |at: usize, sign| sign == '+' && value.in_string(at..at + 1).len() == 1;
         return Some(
             value.text.char_indices().map(|(at, sign)| if is_space(at, sign) { ' ' } else { sign }).collect(),

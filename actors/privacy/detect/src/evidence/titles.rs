@@ -6,7 +6,7 @@ use std::ops::Range;
 
 use aesp_data_types::rule::is_among;
 use aesp_decode::json::Leaf;
-use aesp_values::{everyday, given_names, mailbox::Mailbox, margins, named_lines};
+use aesp_values::{entries, everyday, given_names, mailbox::Mailbox, margins, named_lines};
 
 use super::{
     Evidence,
@@ -170,7 +170,7 @@ fn section_end(text: &str, name: usize) -> usize {
     let level = marks.len() - marks.trim_end_matches('#').len();
     if !(1..=MAX_LEVEL).contains(&level) {
         let end = text[name..].find('\n').map_or(text.len(), |length| name + length);
-        let last = sections::item_end(text, title_start(text, name)..end);
+        let last = entries::item_end(text, title_start(text, name)..end);
         return if last > end { last } else { name };
     }
     let is_next = |at: &usize| text[at + 1..].bytes().take_while(|byte| *byte == b'#').count() <= level;

@@ -98,3 +98,19 @@ fn a_road_counts_in_a_persons_address_and_a_products_name_is_no_key() {
         "Phone,Price,Storage\niPhone 15,799,128\nPixel 8,699,128\n",
     ]);
 }
+
+#[test]
+fn a_name_follows_its_introduction() {
+    check_texts(&[
+        "Hi, my name is «PERSON Marit Oldenkamp» and I need help. Her surname is «PERSON Trewin».",
+        "my name is «PERSON Piet» I think",
+        "The file name is Report. My name is not important.",
+    ]);
+}
+
+#[test]
+fn a_cell_has_the_label_that_a_small_screen_shows() {
+    check_texts(&[
+        "<tr><td data-label=\"Last name\">«PERSON Trewin»</td><td data-label=\"Plan\">Gold</td></tr>",
+    ]);
+}

@@ -205,7 +205,9 @@ impl<'t> Elements<'_, 't, '_> {
                 && self.writer.is_field(class)
                 && !self.writer.is_secret(class)
         };
-        match classes.clone().find(is_key) {
+        // A page for small screens shows it before a cell.
+        let label = ["data-label", "data-th"].iter().find_map(|name| tree.attribute_text(node, name));
+        match label.filter(|label| self.writer.is_field(label)).or_else(|| classes.clone().find(is_key)) {
             Some(key) if text.kind.is_text() && !is_label => {
                 Member { key, is_labelled: true, value: vec![Piece::new(text.content.clone())], ..member }
             }

@@ -185,9 +185,6 @@ fn is_whole(text: &str, head: &Head<'_>, value: &str, context: Context) -> bool 
         value.contains(" <") || value.contains("</") || value.contains('\x1b') || value.ends_with("\\n");
     let is_closed = if is_file { value.ends_with([']', '}']) } else { value.contains([']', '}']) };
     let is_bracketed = value.starts_with(['[', '{']) && is_closed && !scalars::has_scheme(value);
-    if value.starts_with("&quot;") && value.ends_with("&quot;") {
-        return true;
-    }
     if has_markup || is_bracketed || (!is_file && value.ends_with([',', ';'])) {
         return false;
     }

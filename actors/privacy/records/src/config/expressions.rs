@@ -28,6 +28,10 @@ const PATH_WORDS: [&str; 30] = [
     "config", "conf", "cfg", "settings", "options", "opts", "params", "env", "var", "vars", "local", "data", "module", "each", "item", "input",
     "inputs", "outputs", "secret", "secrets", "vault", "credentials", "creds", "auth", "pass", "value", "values", "text", "result", "typing",
 ];
+/// The first words of those of CSS.
+#[rustfmt::skip]
+const PSEUDO_CLASSES: [&str; 14] =
+    ["hover", "focus", "active", "invalid", "valid", "disabled", "checked", "before", "after", "not", "first", "last", "nth", "placeholder"];
 const OPERATORS: [&str; 9] = [" + ", " || ", " && ", " ?? ", " ? ", " = ", " == ", " => ", " % "];
 /// How much of an expression is looked at.
 const EXPRESSION_BYTES: usize = 160;
@@ -72,7 +76,10 @@ pub(super) fn is_code(input: Input<'_, '_>, head: &Head<'_>, span: Range<usize>,
         && !(head.sign == Sign::Colon && head.key.contains(' ') && head.key.starts_with(char::is_uppercase));
     let may_be_call =
         !head.is_setting() || !name.starts_with(char::is_uppercase) || after.contains(['"', '\'']);
-    if is_reference(value) || is_keyword || (may_be_call && is_call(name, after)) {
+    let is_selector = head.sign == Sign::TightColon
+        && is_among(&PSEUDO_CLASSES, name)
+        && after.trim_start().starts_with(['{', ',', ':', '-', '(', '+', '~', '>']);
+    if is_reference(value) || is_keyword || is_selector || (may_be_call && is_call(name, after)) {
         return true;
     }
     // A character reference is no anchor or pointer, though two may enclose a placeholder.

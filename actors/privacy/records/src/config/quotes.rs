@@ -21,19 +21,28 @@ pub(super) struct Quoted {
 impl Quoted {
     /// Reads the quotes that open at an offset of a line. They may be escaped, as in JSON within a string.
     pub(super) fn at(line: &str, at: usize) -> Option<Self> {
+        let wrapper = ["Some(", "Optional("].into_iter().find(|wrapper| line[at..].starts_with(wrapper));
+        let at = at + wrapper.map_or(0, str::len);
         let at = at
             + usize::from(matches!(
                 line.as_bytes()[at..],
                 [b'b' | b'u' | b'r' | b'N' | b'E' | b'@', b'"' | b'\'', ..]
             ));
-        let quotes = ["\"\"\"", "'''", "\"", "'", "`", "\\\"", "“", "**"];
+        let quotes = [
+            "\"\"\"", "'''", "\"", "'", "`", "\\\"", "“", "«", "**", "&quot;", "&#34;", "&#39;", "&#039;",
+            "&#x27;", "&apos;",
+        ];
         let quote = quotes.into_iter().find(|quote| line[at..].starts_with(quote))?;
         // YAML doubles the apostrophe that a value begins with: `'''t Hart'`.
         let is_doubled =
             quote == "'''" && line[..at].ends_with(": ") && line.ends_with('\'') && !line.ends_with(quote);
         let quote = if is_doubled { "'" } else { quote };
         let start = at + quote.len();
-        let closer = if quote == "“" { "”" } else { quote };
+        let closer = match quote {
+            "“" => "”",
+            "«" => "»",
+            _ => quote,
+        };
         match closing(line, start, closer, true) {
             Some(end) => {
                 let is_setting = quote == "\"" && end > start && line[..at].ends_with('=');
@@ -68,7 +77,7 @@ impl Quoted {
 
     /// Returns whether the quote ends a string that has the key, as in `getpass("Password: ")` and `"name=" + name + "&"`.
     pub(super) fn ends_string(&self, text: &str) -> bool {
-        if matches!(self.quote, "“" | "**") {
+        if matches!(self.quote, "“" | "«" | "**") {
             return false;
         }
         let inside = &text[self.inside.clone()];
@@ -104,6 +113,7 @@ impl Quoted {
             "\"" if inside.contains("\"\"") && !inside.contains("\\\"") => Escapes::Doubled(b'"'),
             "'" if inside.contains("\\'") => Escapes::Backslash,
             "\"" | "\"\"\"" | "\\\"" if inside.contains('\\') => Escapes::Backslash,
+            quote if quote.starts_with('&') => Escapes::References,
             _ => Escapes::None,
         };
         let value = Value { key: None, span: self.inside.clone(), form: Form::Data, escapes };

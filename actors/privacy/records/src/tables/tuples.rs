@@ -125,8 +125,9 @@ fn read_to_end(text: &str, start: usize) -> Option<Tuple> {
 }
 
 /// Reads what follows an opening bracket.
-fn arguments(text: &str, start: usize) -> Option<Tuple> {
+pub(crate) fn arguments(text: &str, start: usize) -> Option<Tuple> {
     let bytes = text.as_bytes();
+    let closer = if bytes[start] == b'[' { b']' } else { b')' };
     let mut cells = Vec::new();
     let mut cell = start + 1;
     let mut depth = 0_usize;
@@ -139,10 +140,10 @@ fn arguments(text: &str, start: usize) -> Option<Tuple> {
             (_, Some(_)) => {}
             (b'\'' | b'"', None) => quote = Some(*byte),
             (b'(' | b'[' | b'{', None) => depth += 1,
-            (b',' | b')', None) if depth == 0 => {
+            (sign, None) if depth == 0 && (sign == b',' || sign == closer) => {
                 cells.push(content(text, cell..at));
                 cell = at + 1;
-                if *byte == b')' {
+                if sign == closer {
                     return Some(Tuple { span: start..cell, cells, is_closed: true });
                 }
             }

@@ -1,0 +1,21 @@
+//! The literals that a program binds to a statement.
+
+use crate::marked::check_texts;
+
+#[test]
+fn a_bound_literal_has_its_placeholders_column() {
+    check_texts(&[
+        "import sqlite3\ncur.execute(\"INSERT INTO users (last_name, plan) VALUES (?, ?)\", (\"«PERSON Trewin»\", \"Gold\"))\n",
+        "import db\ncur.executemany(\"\"\"INSERT INTO u (id, last_name, password) VALUES (%s, %s, %s)\"\"\", [\n    (1, \"«PERSON Vosper»\", \"«PASSWORD hunter22»\"),\n    (2, \"«PERSON O'Dwyer»\", pw),\n])\n",
+        "await db.query('SELECT 1 FROM users WHERE last_name = $1', ['«PERSON Oldenkamp»']);\n",
+        "func a() {\n\tdb.Exec(\"UPDATE users SET last_name = ? WHERE id = ?\", \"«PERSON Trewin»\", 3)\n}\n",
+    ]);
+}
+
+#[test]
+fn variables_and_the_arguments_of_a_message_are_no_values() {
+    check_texts(&[
+        "import db\ncur.execute(\"UPDATE users SET last_name = ? WHERE id = ?\", (name, 3))\n",
+        "func a() {\n\tlog.Printf(\"update last_name %s\", \"Failed\")\n}\n",
+    ]);
+}

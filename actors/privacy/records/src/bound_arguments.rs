@@ -1,0 +1,40 @@
+//! The literals that a program binds to a statement: `execute("INSERT INTO c (dob) VALUES (?)", ("1984-03-09",))`.
+
+use std::{borrow::Cow, ops::Range};
+
+use aesp_record_model::{Container, Escapes, Form, Input, Records, Value, words::begins_with};
+
+use crate::{statement_logs::bound_columns, tables::tuples};
+
+const VERBS: [&str; 4] = ["insert ", "update ", "delete from ", "select "];
+/// Each with the sign before it, which a message's format seldom has.
+const PLACEHOLDERS: [&str; 9] = ["(?", "=?", "= ?", "(%s", "=%s", "= %s", "($1", "=$1", "= $1"];
+
+/// Adds a record for each row of arguments after a string, if that is a statement.
+pub(crate) fn read<'t>(input: Input<'t, '_>, string: Range<usize>, records: &mut Records<'t>) {
+    let text = input.text;
+    let statement = text[string.clone()].trim_ascii_start();
+    let has_placeholder = || PLACEHOLDERS.iter().any(|placeholder| statement.contains(placeholder));
+    if !VERBS.iter().any(|verb| begins_with(statement, verb)) || !has_placeholder() {
+        return;
+    }
+    let Some(rest) = text[string.end..].trim_start_matches(['"', '\'', '`']).strip_prefix(',') else { return };
+    let columns = bound_columns(statement);
+    let first = rest.trim_ascii_start();
+    let list = first.strip_prefix('[').map(str::trim_ascii_start).filter(|rows| rows.starts_with(['(', '[']));
+    // Without brackets of their own, the arguments follow the comma.
+    let mut opener = if first.starts_with(['(', '[']) { list.unwrap_or(first).len() } else { rest.len() + 1 };
+    while let Some(row) = tuples::arguments(text, text.len() - opener) {
+        records.open(None, Container::Record, row.span.start);
+        for (column, span) in columns.iter().zip(row.cells) {
+            let key = Some(Cow::Borrowed(*column));
+            records.value(Value { key, span, form: Form::Literal, escapes: Escapes::Backslash });
+        }
+        records.close(row.span.end);
+        let next = text[row.span.end..].trim_start_matches([',', ' ', '\t', '\r', '\n']);
+        if list.is_none() || !next.starts_with(['(', '[']) {
+            return;
+        }
+        opener = next.len();
+    }
+}
