@@ -8,7 +8,8 @@ use aesp_values::{nearby_names, passwords};
 use crate::{rule_names, text::Scan};
 
 /// A part of each such message.
-pub(crate) const SIGNS: [&str; 7] = ["name is ", "' for key '", "' for column '", "changed ", "updated ", " -> ", " → "];
+pub(crate) const SIGNS: [&str; 7] =
+    ["name is ", "' for key '", "' for column '", "changed ", "updated ", " -> ", " → "];
 /// How much of its line is read on each side of a sign.
 const LINE_BYTES: usize = 128;
 /// What frameworks add to a column's name to name its index.

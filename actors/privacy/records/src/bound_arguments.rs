@@ -18,7 +18,9 @@ pub(crate) fn read<'t>(input: Input<'t, '_>, string: Range<usize>, records: &mut
     if !VERBS.iter().any(|verb| begins_with(statement, verb)) || !has_placeholder() {
         return;
     }
-    let Some(rest) = text[string.end..].trim_start_matches(['"', '\'', '`']).strip_prefix(',') else { return };
+    let Some(rest) = text[string.end..].trim_start_matches(['"', '\'', '`']).strip_prefix(',') else {
+        return;
+    };
     let columns = bound_columns(statement);
     let first = rest.trim_ascii_start();
     let list = first.strip_prefix('[').map(str::trim_ascii_start).filter(|rows| rows.starts_with(['(', '[']));

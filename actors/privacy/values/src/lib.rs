@@ -24,6 +24,7 @@ pub mod everyday;
 pub mod file_names;
 pub mod given_names;
 pub mod headers;
+pub mod joined;
 pub mod key_nouns;
 pub mod key_words;
 pub mod languages;

@@ -69,7 +69,10 @@ pub fn own_name<'t>(before: &str, after: &'t str) -> Option<&'t str> {
     let before = kinds.iter().find_map(|kind| before.strip_suffix(kind)).unwrap_or(before);
     let owner = before.strip_suffix(' ')?.rsplit(|sign: char| !sign.is_alphabetic()).next()?;
     let words = runs(after, 0..after.len()).into_iter().next().filter(|words| words[0].start == 0)?;
-    let last = words.iter().take(MAX_NAME_WORDS).rfind(|word| after[word.start..].starts_with(char::is_uppercase))?;
+    let last = words
+        .iter()
+        .take(MAX_NAME_WORDS)
+        .rfind(|word| after[word.start..].starts_with(char::is_uppercase))?;
     let name = after[..last.end].trim_end_matches(" I").trim_end_matches(" I'm");
     (is_among(&["my", "her", "his"], owner) && name.contains(char::is_lowercase)).then_some(name)
 }

@@ -26,6 +26,7 @@ pub(super) const CONFIDENCE: f32 = 0.85;
 /// In fewer rows, the values of any column may all differ.
 const MIN_DISTINCT_ROWS: usize = 3;
 const MAX_NAME_BYTES: usize = 48;
+const MAX_STRING_BYTES: usize = 1_024;
 /// A later date is more likely that of an order or a contract.
 const BIRTH_YEARS: Range<u16> = 1900..2010;
 
@@ -61,8 +62,9 @@ pub(super) fn personal_cells<'d>(text: &str, events: &[Event<'_>], identifiers: 
             .is_some_and(|end| *end <= anchor.end)
     };
     for anchor in anchors.into_iter().filter(|anchor| !has_key(anchor)) {
+        let string = string_around(text, &anchor, &keyed_ends).unwrap_or(0..text.len());
         if anchor.start >= floor
-            && let Some(found) = table_around(text, anchor, floor)
+            && let Some(found) = table_around(&text[..string.end], anchor, floor.max(string.start))
         {
             floor = found.end;
             if is_hl7_segment(text, &found) {
@@ -74,6 +76,17 @@ pub(super) fn personal_cells<'d>(text: &str, events: &[Event<'_>], identifiers: 
         }
     }
     cells
+}
+
+/// Returns the inside of the keyed string of Python that has a value. The commas outside it part no cells.
+fn string_around(text: &str, value: &Range<usize>, keyed_ends: &[usize]) -> Option<Range<usize>> {
+    let end = *keyed_ends.get(keyed_ends.partition_point(|end| *end < value.end))?;
+    if end > value.start + MAX_STRING_BYTES || !text[end..].starts_with('\'') {
+        return None;
+    }
+    let near = text.ceil_char_boundary(value.start.saturating_sub(MAX_STRING_BYTES));
+    let quote = near + text[near..end].rfind('\'')?;
+    (quote < value.start && text[..quote].ends_with("': ")).then_some(quote + 1..end)
 }
 
 /// The standard gives the keys of a segment's fields, unless its name begins with `Z`.
@@ -115,7 +128,12 @@ fn is_given(value: &str) -> bool {
 
 fn may_be_birth_date(value: &str) -> bool {
     let is_year = |part: &str| part.parse().is_ok_and(|year| BIRTH_YEARS.contains(&year));
-    plausible::is_date(value) && value.split(['-', '.', '/']).any(is_year)
+    is_date(value) && value.split(['-', '.', '/', ',']).any(is_year)
+}
+
+/// A tuple's cell may be the arguments of Python's `date`.
+fn is_date(value: &str) -> bool {
+    plausible::is_date(value) || (value.contains(", ") && plausible::is_date(&value.replace(", ", "-")))
 }
 
 struct Row {
@@ -247,7 +265,7 @@ impl<'t> Table<'t> {
         if let Some(column) = births
             && self.is_order_evidence
         {
-            cells.extend(self.cells(column, plausible::is_date, "DATE_OF_BIRTH"));
+            cells.extend(self.cells(column, is_date, "DATE_OF_BIRTH"));
         }
         cells.extend(self.address_cells(&address));
         cells

@@ -9,12 +9,13 @@ use aesp_data_types::{
 };
 use aesp_decode::{json::Leaf, words::without_zero_fraction};
 use aesp_records::Form;
-use aesp_values::{masks::is_masked, names, plausible};
+use aesp_values::{joined, masks::is_masked, names, plausible};
 
 use super::{Evidence, contacts, doubts::Kind, scope::Scope, unlisted, values::ODD};
 use crate::{
     Error,
     hit::{BY_KEY, Basis, Hit},
+    parts::Part,
     rule_names,
     text::Scan,
 };
@@ -153,7 +154,16 @@ impl<'d> Evidence<'d> {
 
     /// Adds all that the hits leave of a value that a query has joined. Nothing shows where its columns end.
     fn joined_remainder(&mut self, scope: &Scope<'d>, rule: &'d Rule, leaf: &Leaf<'_>, hits: &[Hit<'d>]) {
-        let parts = gaps(leaf.text, hits).into_iter().map(|gap| trimmed(leaf.text, gap));
+        let addresses = hits.iter().filter(|hit| hit.data_type.name == "EMAIL_ADDRESS");
+        let mut starts = Vec::from_iter(addresses.map(|hit| hit.start));
+        starts.dedup();
+        let rows = joined::rows(leaf.text, &starts);
+        self.parts.extend(
+            rows.iter().flatten().map(|row| Part::line(leaf.in_input(row.start)..leaf.in_input(row.end))),
+        );
+        let cells = joined::cells(leaf.text, rows);
+        let pieces = gaps(leaf.text, hits).into_iter().flat_map(|gap| joined::overlaps(gap, &cells));
+        let parts = pieces.map(|piece| trimmed(leaf.text, piece));
         for part in parts.filter(|part| unusual::may_hold(rule, &leaf.text[part.clone()])) {
             let value = &leaf.text[part.clone()];
             let hit = Hit::new(part.start, part.end, &rule.data_type, BY_KEY - 0.05, Basis::Surroundings);

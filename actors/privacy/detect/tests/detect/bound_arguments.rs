@@ -19,3 +19,12 @@ fn variables_and_the_arguments_of_a_message_are_no_values() {
         "func a() {\n\tlog.Printf(\"update last_name %s\", \"Failed\")\n}\n",
     ]);
 }
+
+#[test]
+fn a_columns_label_and_a_functions_parameters_are_no_values() {
+    check_texts(&[
+        "df.rename(columns={'last_name': 'Client'})",
+        "COLS = {'full_name': 'Sales Rep'}",
+        "ue=S(),Sn=(t,e,r={})=>{if(t===e)return!0;",
+    ]);
+}

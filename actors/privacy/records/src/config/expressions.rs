@@ -79,7 +79,13 @@ pub(super) fn is_code(input: Input<'_, '_>, head: &Head<'_>, span: Range<usize>,
     let is_selector = head.sign == Sign::TightColon
         && is_among(&PSEUDO_CLASSES, name)
         && after.trim_start().starts_with(['{', ',', ':', '-', '(', '+', '~', '>']);
-    if is_reference(value) || is_keyword || is_selector || (may_be_call && is_call(name, after)) {
+    let is_function = rest.starts_with('(') && rest.contains(")=>");
+    if is_reference(value)
+        || is_keyword
+        || is_selector
+        || is_function
+        || (may_be_call && is_call(name, after))
+    {
         return true;
     }
     // A character reference is no anchor or pointer, though two may enclose a placeholder.

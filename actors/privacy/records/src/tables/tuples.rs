@@ -167,7 +167,7 @@ fn follows_type(text: &str, bracket: usize) -> bool {
     before[rest.len()..].contains('_') && rest.trim_end().ends_with(',')
 }
 
-/// Returns a string without its quotes, or a number. Any other cell is empty.
+/// Returns a string without its quotes, a number or a date. Any other cell is empty.
 fn content(text: &str, cell: Range<usize>) -> Range<usize> {
     let written = text[cell.clone()].trim_start();
     let start = cell.end - written.len();
@@ -176,6 +176,14 @@ fn content(text: &str, cell: Range<usize>) -> Range<usize> {
         [b'\'', .., b'\''] | [b'"', .., b'"'] => start + 1..end - 1,
         [b'N', b'\'', .., b'\''] => start + 2..end - 1,
         [b'0'..=b'9', ..] => start..end,
-        _ => start..start,
+        _ => date(text, start..end).unwrap_or(start..start),
     }
+}
+
+/// Returns the year, month and day of `datetime.date(1981, 1, 2)`.
+fn date(text: &str, cell: Range<usize>) -> Option<Range<usize>> {
+    let calls = ["datetime.date(", "datetime.datetime(", "date("];
+    let rest = calls.iter().find_map(|call| text[cell.clone()].strip_prefix(call))?;
+    let start = cell.end - rest.len();
+    Some(start..start + rest.strip_suffix(", 0, 0)").or(rest.strip_suffix(')'))?.len())
 }

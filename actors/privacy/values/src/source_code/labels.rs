@@ -9,7 +9,8 @@ use super::{
 
 /// Casts, validation rules, kinds of input, and the labels of translated forms.
 #[rustfmt::skip]
-const TERMS: [&str; 49] = [
+const TERMS: [&str; 56] = [
+    "client", "customer", "employee", "contact", "owner", "patient", "sales rep",
     "hashed", "encrypted", "hidden", "required", "nullable", "confirmed", "sometimes", "text", "function", "symbol", "tel", "email", "asc",
     "desc", "current-password", "new-password", "given-name", "family-name", "street-address", "password", "passwd", "pwd", "first name",
     "last name", "surname", "passwort", "kennwort", "mot de passe", "contraseña", "senha", "wachtwoord", "vorname", "nachname", "prénom",
