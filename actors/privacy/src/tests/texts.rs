@@ -21,6 +21,7 @@ async fn each_mail_ticket_card_and_line_of_a_log_is_its_own_persons() {
         "curl https://shop.example/users \\\n  -d dob=DAY \\\n  -d email=MAIL \\\n  -d 'phone=PHONE'\n",
         "2027-01-04 10:00:00 INFO signup email=MAIL\n    full_name=NAME\n    phone=PHONE\n",
         "User user = User.builder().email(\"MAIL\").phone(\"PHONE\").build();\n",
+        "NAME <MAIL>, PHONE, born DAY\n",
         "INFO email=MAIL body={\"dob\":\"DAY\"}\n",
         "level=info payload=\"{\\\"phone\\\":\\\"PHONE\\\"}\" email=\"MAIL\"\n",
         "<h2>NAME</h2>\n<p>Date of birth: DAY</p>\n<h3>Contact</h3>\n<p>Email: MAIL</p>\n",

@@ -7,7 +7,7 @@ use crate::named_lines;
 /// A longer paragraph is no block of one person's details.
 pub const MAX_BLOCK_BYTES: usize = 400;
 
-/// An entry of several lines.
+/// An entry that the readers divide.
 pub struct Entry {
     /// All of it.
     pub lines: Range<usize>,
@@ -17,20 +17,34 @@ pub struct Entry {
     pub own_end: usize,
 }
 
-/// Returns the entry around an e-mail address, if it has further lines.
+/// Returns the entry around an e-mail address, if it has further lines, or details after a mailbox.
 #[must_use]
 pub fn around(text: &str, address: Range<usize>) -> Option<Entry> {
     let floor = text.ceil_char_boundary(address.start.saturating_sub(MAX_BLOCK_BYTES));
     let start = text[floor..address.start].rfind('\n').map_or(floor, |at| floor + at + 1);
     let end = address.end + near(text, address.end).split('\n').next()?.len();
-    if text[address.end..end].trim_end() == ">" {
+    if let Some(rest) = text[address.end..end].strip_prefix('>') {
         let last = item_end(text, start..end);
-        return (last > end).then_some(Entry { lines: start..last, head_end: end, own_end: end });
+        let is_whole_line = (start == 0 || start > floor) && end - address.end < MAX_BLOCK_BYTES;
+        let has_details = is_whole_line && are_details(rest) && text[start..end].matches('@').count() == 1;
+        let has_children = last > end && rest.trim_end().is_empty();
+        return (has_details || has_children).then_some(Entry {
+            lines: start..last,
+            head_end: end,
+            own_end: end,
+        });
     }
     let lines = command(text, floor, start..end).or_else(|| logged(text, start..end))?;
     let entry = &text[lines.clone()];
     let is_alone = entry.contains('\n') && entry.matches('@').count() == 1 && text[address].contains('@');
     is_alone.then_some(Entry { own_end: lines.end, head_end: end, lines })
+}
+
+/// Returns whether the rest of a line goes on to a number with no more than a label before it, and begins no other record.
+fn are_details(rest: &str) -> bool {
+    let Some((lead, _)) = rest.split_once(|sign: char| sign.is_ascii_digit()) else { return false };
+    let after_label = lead.rsplit(':').next().unwrap_or(lead);
+    !after_label.contains(char::is_uppercase) && !rest.contains(['"', '\'', '{', '}', '<'])
 }
 
 fn near(text: &str, at: usize) -> &str {

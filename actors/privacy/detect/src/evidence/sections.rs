@@ -1,11 +1,14 @@
 //! Makes one record of what a person's heading, bullet or first line has below it. The readers give each of its blocks a record.
 
-use std::ops::Range;
+use std::{collections::BTreeSet, ops::Range};
 
 use aesp_decode::json::Leaf;
 use aesp_values::entries::{self, Entry, MAX_BLOCK_BYTES};
 
-use crate::{hit::Hit, parts::Part};
+use crate::{
+    hit::Hit,
+    parts::{Part, Relation},
+};
 
 /// The lines about one person. Offsets are the input's.
 pub(super) struct Section {
@@ -55,8 +58,8 @@ pub(super) fn join(parts: &mut [Part], sections: &mut [Section]) {
     }
 }
 
-/// Returns the entries of several lines that have one e-mail address: bullets with a mailbox, and those of logs and scripts.
-pub(super) fn of_entries(string: &Leaf<'_>, identifiers: &[Hit<'_>]) -> Vec<Section> {
+/// Returns the entries that have one e-mail address: lines and bullets with a mailbox, and those of logs and scripts.
+pub(super) fn of_entries(string: &Leaf<'_>, identifiers: &[Hit<'_>], parts: &[Part]) -> Vec<Section> {
     let entry = |address: &Hit<'_>| {
         let Entry { lines, head_end, own_end } = entries::around(string.text, address.start..address.end)?;
         Some(Section {
@@ -67,7 +70,15 @@ pub(super) fn of_entries(string: &Leaf<'_>, identifiers: &[Hit<'_>]) -> Vec<Sect
             has_record: false,
         })
     };
-    identifiers.iter().filter_map(entry).collect()
+    let mut sections = Vec::from_iter(identifiers.iter().filter_map(entry));
+    if !sections.is_empty() {
+        // The address may be that of somebody whom a row only names.
+        let others =
+            parts.iter().filter(|part| matches!(part.relation, Relation::ThirdParty | Relation::Actor));
+        let starts = BTreeSet::from_iter(others.map(|part| part.span.start));
+        sections.retain(|section| starts.range(section.head.clone()).next().is_none());
+    }
+    sections
 }
 
 /// Returns where the details end that follow a line with nothing but a name. `hits` are in order, from that name on.

@@ -206,7 +206,8 @@ impl<'d> Evidence<'d> {
             let first_part = self.parts.len();
             self.judge_events(scope, events, string)?;
             heads = self.add_titles(string, &details, first_part);
-            sections::join(&mut self.parts[first_part..], &mut sections::of_entries(string, &identifiers));
+            let mut entries = sections::of_entries(string, &identifiers, &self.parts[first_part..]);
+            sections::join(&mut self.parts[first_part..], &mut entries);
             self.scratch.extend(take(&mut self.patterns).into_rest());
         }
         let has_lines = memchr::memchr(b'\n', string.text.as_bytes()).is_some();

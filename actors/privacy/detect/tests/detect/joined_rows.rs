@@ -28,8 +28,8 @@ fn each_joined_row_is_a_record_and_its_signs_stay() {
             r#"{"an@example.org":["Angove","TR1 2HX"],"bo@example.org":["Bolitho","TR9 9ZZ"]}"#,
         ),
         (
-            "group_concat(last_name || ' <' || email || '> ' || zip, '; ')",
-            "Angove <an@example.org> TR1 2HX; Bolitho <bo@example.org> TR9 9ZZ",
+            "group_concat(last_name || ': ' || email || ', ' || zip, '; ')",
+            "Angove: an@example.org, TR1 2HX; Bolitho: bo@example.org, TR9 9ZZ",
         ),
         (
             "group_concat(last_name || ',' || email || ',' || zip, char(10))",
