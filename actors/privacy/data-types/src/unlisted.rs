@@ -45,6 +45,14 @@ pub fn may_be_name(value: &str) -> bool {
         && !value.bytes().any(|byte| byte.is_ascii_digit() || byte == b'_')
 }
 
+/// Returns the full name before a remark, as in `Sarah Jones (aunt)` and `Peter Green, uncle`. Any other value stays as it is.
+pub fn without_remark(value: &str) -> &str {
+    let Some(sign) = value.find(['(', ',', '–']).or_else(|| value.find(" - ")) else { return value };
+    let name = value[..sign].trim_end();
+    let is_remark = || plausible::leading_name(value) != value || !plausible::name(value);
+    if name.contains(' ') && is_remark() && plausible::full_name(name) { name } else { value }
+}
+
 /// Returns whether a single word may be a candidate under a key.
 pub fn says_name(key: &str) -> bool {
     has_word(key, "name") || owner_of_half(key).is_some()

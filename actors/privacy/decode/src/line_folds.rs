@@ -6,6 +6,8 @@ use std::ops::Range;
 
 /// A shorter line below a key is more likely an item than the beginning of a paragraph.
 const WRAPPED_BYTES: usize = 40;
+/// A card has so many groups of four, and most IBANs have more.
+const MIN_GROUPS: usize = 4;
 
 /// The bytes between two parts of a value.
 pub struct LineFold {
@@ -73,12 +75,50 @@ pub fn line_folds(text: &str) -> Vec<LineFold> {
         }
         head = head.filter(|head| continues(*head, &line));
         let fold = between_literals(&last, &line).or_else(|| below_head(head?, &last, &line));
+        let fold = fold.or_else(|| amid_groups(&last, &line));
         // A line may hold nothing but one quote, which then belongs to the fold before it.
         let taken = folds.last().map_or(0, |fold| fold.span.end);
         folds.extend(fold.filter(|fold| fold.span.start >= taken));
         last = line;
     }
     folds
+}
+
+/// Returns whether a text may have a fold.
+#[inline]
+pub fn may_have_folds(text: &[u8]) -> bool {
+    memchr::memchr_iter(b'\n', text).any(|at| match text[at + 1..] {
+        [b' ' | b'\t', ..] => true,
+        [b'0'..=b'9' | b'A'..=b'Z' | b'>', ..] => ends_with_group(text[..at].trim_ascii_end()),
+        _ => false,
+    })
+}
+
+fn is_in_group(byte: &u8) -> bool {
+    byte.is_ascii_digit() || byte.is_ascii_uppercase()
+}
+
+fn ends_with_group(text: &[u8]) -> bool {
+    text.last_chunk::<5>().is_some_and(|[space, group @ ..]| *space == b' ' && group.iter().all(is_in_group))
+}
+
+/// Reads the end of a sentence's line amid the groups of four in which cards and IBANs are printed.
+fn amid_groups(last: &Line<'_>, line: &Line<'_>) -> Option<LineFold> {
+    let before = last.text.trim_end_matches(' ');
+    if !ends_with_group(before.as_bytes()) {
+        return None;
+    }
+    let after = line.text.trim_start_matches(['>', ' ']);
+    let is_group = |word: &&str| word.len() == 4 && word.as_bytes().iter().all(is_in_group);
+    let above = before.rsplit(' ').take_while(is_group).count();
+    let below = after.split([' ', ',', '.', ';', ')']).take_while(is_group).count();
+    let is_sentence = before
+        .rsplit(' ')
+        .nth(above)
+        .is_some_and(|word| word.ends_with(|last: char| last.is_alphabetic() || last == ':'));
+    let goes_on = below > 0 || after.starts_with(|first: char| first.is_ascii_digit());
+    let span = last.content_start() + before.len()..line.end() - after.len();
+    (is_sentence && goes_on && above + below >= MIN_GROUPS).then_some(LineFold { span, plain: " " })
 }
 
 /// Returns the line breaks of one value that an indentation follows, each as a space.

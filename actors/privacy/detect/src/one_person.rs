@@ -165,12 +165,12 @@ fn is_one_person(record: &[&Value<'_>]) -> bool {
     parties.values().any(|own| texts(own) == all && has_one_of_each(own) && has_one_name(own))
 }
 
-/// A name and a postal address have parts, each in a field of its own.
+/// A name and a postal address have parts, each in a field of its own. So has a mobile number beside a fax.
 fn has_one_of_each(values: &[&Value<'_>]) -> bool {
     let mut firsts = HashMap::new();
     values.iter().all(|value| {
         let data_type = value.finding.data_type.name.as_str();
-        let part = matches!(data_type, "PERSON" | "LOCATION").then_some(value.path.field);
+        let part = matches!(data_type, "PERSON" | "LOCATION" | "PHONE_NUMBER").then_some(value.path.field);
         let text = value.finding.value.as_str();
         value.is_whole && *firsts.entry((data_type, part)).or_insert(text) == text
     })

@@ -28,7 +28,7 @@ use aesp_values::{
     dates::Date,
     everyday::is_distinctive,
     file_names::{folders, is_in_file_name, stems},
-    names, phones, postal,
+    names, nearby_names, phones, postal,
 };
 use ahash::{AHashMap, AHashSet};
 
@@ -336,6 +336,11 @@ impl Remembered {
                     let type_name = &index.type_names[value.data_type];
                     if type_name == PERSON && index.sketches.is_none() {
                         self.find_neighbours(&index, text, &range, &mut found);
+                    }
+                    if type_name == PERSON
+                        && let Some(given) = nearby_names::given_name_before(text, range.start)
+                    {
+                        found(given, PERSON);
                     }
                     found(range, type_name);
                 }

@@ -106,6 +106,15 @@ pub fn is_group(value: &str) -> bool {
     (is_among(&GROUPS, last) || matches!(last, "branch" | "staff")) && !first.ends_with(',')
 }
 
+/// Returns whether a value is a report's own line: `Dept total`, `Page 2 of 3`.
+pub fn is_footer(value: &str) -> bool {
+    let Some((first, rest)) = value.split_once(' ') else { return false };
+    let is_page = first.eq_ignore_ascii_case("page") && rest.starts_with(|next: char| next.is_ascii_digit());
+    let is_sum = is_among(&["total", "totals", "subtotal"], rest)
+        && is_among(&["dept", "department", "page", "report", "group", "team", "sub"], first);
+    is_page || is_sum
+}
+
 /// Returns whether all of a key is a role that programs have as well as people.
 pub fn is_program_role(key: &str) -> bool {
     is_among(&PROGRAM_ROLES, key)

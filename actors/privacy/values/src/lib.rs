@@ -28,6 +28,7 @@ pub mod joined;
 pub mod key_nouns;
 pub mod key_words;
 pub mod languages;
+pub mod ldif;
 pub mod lists;
 pub mod mailbox;
 pub mod margins;

@@ -8,7 +8,7 @@ use crate::{
     everyday,
     given_names::{self, letters},
     mailbox::Mailbox,
-    margins, named_lines, places, plausible,
+    margins, named_lines, names, places, plausible,
 };
 
 /// How far from its address a name stands at most. A signature has a job and a company between them.
@@ -21,6 +21,11 @@ const TRAILS: [&str; 4] = ["(", "|", "\">", "'>"];
 const DETAIL_SIGNS: [char; 7] = [' ', ',', '(', ')', ':', '.', '#'];
 /// Only a person has what these words announce.
 const PERSONAL_WORDS: [&str; 8] = ["born", "dob", "d.o.b", "geb", "geboren", "mrn", "ssn", "nhs"];
+#[rustfmt::skip]
+const RELATIVES: [&str; 24] = [
+    "sister", "brother", "mother", "father", "mum", "mom", "dad", "son", "daughter", "wife", "husband", "partner", "spouse", "aunt", "uncle",
+    "cousin", "niece", "nephew", "grandmother", "grandfather", "child", "parent", "guardian", "sibling",
+];
 const DETAIL_WORDS: [&str; 11] =
     ["was", "on", "at", "am", "age", "aged", "no", "number", "tel", "phone", "mobile"];
 
@@ -75,6 +80,21 @@ pub fn own_name<'t>(before: &str, after: &'t str) -> Option<&'t str> {
         .rfind(|word| after[word.start..].starts_with(char::is_uppercase))?;
     let name = after[..last.end].trim_end_matches(" I").trim_end_matches(" I'm");
     (is_among(&["my", "her", "his"], owner) && name.contains(char::is_lowercase)).then_some(name)
+}
+
+/// Returns the word before a known name, if it is a common given name or follows a word for a relative: `sister Berenike Trew`.
+pub fn given_name_before(text: &str, name: usize) -> Option<Range<usize>> {
+    let before = text[..name].strip_suffix(' ').filter(|_| text[name..].starts_with(char::is_uppercase))?;
+    let near = &before[before.ceil_char_boundary(before.len().saturating_sub(MAX_DISTANCE_BYTES))..];
+    let lead = near.trim_end_matches(char::is_alphabetic);
+    let word = &near[lead.len()..];
+    if !word.starts_with(char::is_uppercase) || names::is_title(word) || !everyday::is_distinctive(word) {
+        return None;
+    }
+    let previous =
+        lead.trim_end_matches([' ', ':', ',']).rsplit(|sign: char| !sign.is_alphabetic()).next()?;
+    let is_given = is_among(&RELATIVES, previous) || given_names::has_given_name(word);
+    (is_given && !names::is_salutation(word)).then_some(before.len() - word.len()..before.len())
 }
 
 /// Returns whether a word is like `45` or `45F`.

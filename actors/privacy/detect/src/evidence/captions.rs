@@ -9,7 +9,7 @@ use aesp_records::{Form, in_angle_brackets};
 use aesp_values::{
     captions::{
         MAX_CAPTION_BYTES, begins_sentence, is_button, is_column_number, is_column_type, is_command,
-        is_complaint, is_currency, is_group, is_hint, is_input_mask, is_instruction, is_program,
+        is_complaint, is_currency, is_footer, is_group, is_hint, is_input_mask, is_instruction, is_program,
         is_secret_column, is_selector, is_update_mode, is_widget, names_kubernetes_secret,
     },
     key_words::words,
@@ -74,6 +74,7 @@ pub(super) fn is_caption(keys: &Keys, key: Key<'_>, name: &str, value: &str, for
             || (rule.row.name == "PERSON"
                 && name_forms::is_caption(keys, name, value)
                 && !keys.is_alias(name))
+            || is_footer(label)
             || is_currency(name, value)
             || is_complaint(value);
     }

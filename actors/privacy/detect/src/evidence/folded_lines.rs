@@ -1,8 +1,11 @@
 //! Finds the values that cross a fold of their line.
 
 use aesp_data_types::keys::Key;
-use aesp_decode::{folding::Folded, line_folds::line_folds};
-use memchr::{memchr, memchr_iter, memrchr};
+use aesp_decode::{
+    folding::Folded,
+    line_folds::{line_folds, may_have_folds},
+};
+use memchr::{memchr, memrchr};
 
 use super::Evidence;
 use crate::{
@@ -21,7 +24,7 @@ impl Evidence<'_> {
     /// Adds them to `scratch`, which has the other hits of a string and stays in order.
     pub(super) fn read_folded_lines(&mut self, text: &str) -> Result<(), Error> {
         let bytes = text.as_bytes();
-        if !memchr_iter(b'\n', bytes).any(|at| matches!(bytes.get(at + 1), Some(b' ' | b'\t'))) {
+        if !may_have_folds(bytes) {
             return Ok(());
         }
         let folds = line_folds(text);

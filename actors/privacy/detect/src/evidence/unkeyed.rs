@@ -5,7 +5,7 @@ use std::ops::Range;
 use aesp_data_types::keys::Key;
 use aesp_decode::{folding::Folded, json::Leaf, mime};
 use aesp_records::{Event, Form};
-use aesp_values::{diffs, named_lines, passwords, postal, settings, speakers};
+use aesp_values::{diffs, ldif, named_lines, passwords, postal, settings, speakers};
 
 use super::{Evidence, addressees, headless};
 use crate::{
@@ -32,6 +32,7 @@ impl<'d> Evidence<'d> {
         if has_lines {
             self.may_have_blob |= mime::may_have_parts(text);
             self.read_hunks(string);
+            self.add_found("PERSON", BY_KEY, ldif::encoded_names(text));
         }
         if !identifiers.is_empty() {
             self.add_found("PERSON", addressees::CONFIDENCE, addressees::names(text, events, identifiers));

@@ -358,7 +358,8 @@ impl<'d> Evidence<'d> {
             let hit = Hit::new(0, leaf.text.len(), person, unlisted::CONFIDENCE, Basis::Surroundings);
             return self.doubt(scope, hit, Kind::Title, leaf);
         }
-        let Some(mut candidate) = Candidate::of(&self.detector.keys, name, leaf.text) else { return };
+        let value = if leaf.form() == Form::Data { unlisted::without_remark(leaf.text) } else { leaf.text };
+        let Some(mut candidate) = Candidate::of(&self.detector.keys, name, value) else { return };
         // Programs give names to all kinds of things.
         candidate.is_asked_for &= leaf.form() != Form::Literal;
         // Any word of a sentence may stand before a colon.
@@ -366,7 +367,7 @@ impl<'d> Evidence<'d> {
             return;
         }
         let person = &self.detector.builtin.person;
-        let hit = Hit::new(0, leaf.text.len(), person, unlisted::CONFIDENCE, Basis::Surroundings);
+        let hit = Hit::new(0, value.len(), person, unlisted::CONFIDENCE, Basis::Surroundings);
         self.doubt(scope, hit, Kind::Unlisted(candidate), leaf);
     }
 

@@ -45,7 +45,9 @@ impl Remembered {
             let surname = after.split(is_outside).next().unwrap_or_default();
             // Programs join everyday words too: `max_price`.
             let is_login = || text[sign..].starts_with('.') || is_in_file_name(&text[sign..]);
-            let is_telling = || everyday::is_distinctive(given) || (is_also_word(given) && is_login());
+            let is_short = || !everyday::is_everyday(given) && is_in_file_name(&text[sign..]);
+            let is_telling =
+                || everyday::is_distinctive(given) || (is_also_word(given) && is_login()) || is_short();
             let is_given = || is_telling() && self.is_hidden_name(given);
             // A file's name may have the surname first.
             let is_inverted = || {
@@ -66,7 +68,7 @@ impl Remembered {
         for [first, second] in names::joined_pairs(text).chain(names::handle_pairs(text)) {
             let words = [&text[first.clone()], &text[second.clone()]];
             if words.into_iter().all(|word| self.is_hidden_name(word))
-                && words.into_iter().any(everyday::is_distinctive)
+                && (words.into_iter().any(everyday::is_distinctive) || is_in_file_name(&text[second.end..]))
             {
                 found(first, PERSON);
                 found(second, PERSON);

@@ -66,6 +66,7 @@ mod programs;
 mod projects;
 mod records;
 mod remainder;
+mod remarks;
 mod remembered;
 mod renamed;
 mod rendering;

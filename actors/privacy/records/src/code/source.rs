@@ -342,6 +342,8 @@ impl<'t> Reader<'t, '_, '_> {
         };
         let key = match clause.key() {
             Some("default" | "Default" | "defaultValue" | "default_value") => self.frame.subject,
+            // Capybara's `fill_in "Password", with: "x"`.
+            Some("with") => self.frame.last_string,
             key => key,
         };
         if !is_whole || (key.is_none() && !is_positional) {
