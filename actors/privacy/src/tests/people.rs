@@ -73,7 +73,7 @@ async fn people_in_an_aggregate_keep_their_own_addresses() {
 async fn one_persons_prefixed_keys_stay_hers() {
     let fixture = Fixture::new().await;
     let order = json!({ "customer_email": ADA, "first_name": "Ada", "last_name": "Byron", "ship_name": "Ada Byron", "ship_phone": PHONE });
-    let phones = json!({ "email": ADA, "home_phone": PHONE, "work_phone": "+44 20 7946 0959" });
+    let phones = json!({ "email": ADA, "home_phone": PHONE, "daytime_phone": "+44 20 7946 0959" });
     for record in [order, phones] {
         assert_eq!(fixture.exported(&record, ADA, false).await, json!([record]));
     }

@@ -71,5 +71,8 @@ fn is_cell(heading: &str, value: &Leaf<'_>, start: usize) -> bool {
         let last_word = key.trim_end_matches(is_sign).rsplit(is_sign).next().unwrap_or_default();
         !last_word.is_empty() && line.ends_with(last_word)
     };
-    value.form() == Form::Data && !heading.is_empty() && !follows(heading) && !follows(value.name())
+    // Lines of one shape may be taken for a table, whose headings are then values.
+    let is_heading =
+        !heading.is_empty() && heading.bytes().filter(u8::is_ascii_digit).count() <= "2026".len();
+    value.form() == Form::Data && is_heading && !follows(heading) && !follows(value.name())
 }

@@ -74,3 +74,18 @@ fn a_fax_beside_a_phone_shows_no_second_person() {
         assert_eq!(findings[0].is_of_one_person, is_of_one_person, "{second}");
     }
 }
+
+#[test]
+fn a_line_is_no_heading_for_the_next() {
+    check_texts(&[
+        "«PERSON Bartosz Kwiatek», «PHONE_NUMBER +44 20 7946 1001», born «DATE_OF_BIRTH 1969-09-23»\n«PERSON Carmela Zappone», «PHONE_NUMBER +44 20 7946 2001», born «DATE_OF_BIRTH 1992-12-05»\n",
+    ]);
+}
+
+#[test]
+fn a_command_or_a_connection_string_may_follow_a_margin() {
+    check_texts(&[
+        "a/n.txt:12:mysql -uroot -p«PASSWORD hunter22»\na/n.txt:13:curl -u bob:«PASSWORD hunter23» https://example.org\n",
+        "2027-01-04 10:00:00 INFO Server=db;User Id=sa;Password=«PASSWORD myPassword»;\n",
+    ]);
+}

@@ -58,9 +58,10 @@ fn runs(text: &str, at: usize, programs: &[&str]) -> bool {
     let mut words = words.take_while(|word| !matches!(*word, "|" | "&&" | "||") && !word.ends_with(';'));
     // A line feed ends the command, unless a backslash continues it.
     let ends_command = |word: &str| word.contains('\n') && !word.starts_with('\\');
-    // It may begin a line, a cell or an element.
-    let is_program =
-        |word: &str| programs.contains(&word.rsplit(['\n', ',', ';', '|', '>']).next().unwrap_or_default());
+    // It may begin a line, also one of `grep`, a cell or an element.
+    let is_program = |word: &str| {
+        programs.contains(&word.rsplit(['\n', ',', ';', '|', '>', ':']).next().unwrap_or_default())
+    };
     words.find(|word| is_program(word) || ends_command(word)).is_some_and(is_program)
 }
 

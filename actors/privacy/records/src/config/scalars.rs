@@ -4,7 +4,7 @@ use std::ops::{ControlFlow::Break, Range};
 
 use aesp_record_model::{
     Escapes, Form, Input, Value,
-    words::{is_among, is_particle, raised_suffix},
+    words::{is_particle, raised_suffix},
 };
 
 use super::{
@@ -88,7 +88,9 @@ pub(super) fn is_in_connection(text: &str, head: &Head<'_>) -> bool {
     };
     let line = before.rsplit(['\n', '"', '\'', '(']).next().unwrap_or_default();
     let keys = line.split(separator).filter_map(|pair| pair.split_once('=')).map(|(key, _)| key.trim_start());
-    !line.contains(", ") && keys.filter(|key| is_among(&CONNECTION_KEYS, key)).nth(1).is_some()
+    // A margin or a log's prefix may stand before the first.
+    let is_listed = |key: &&str| CONNECTION_KEYS.iter().any(|listed| markup::ends_with(key, listed));
+    !line.contains(", ") && keys.filter(is_listed).nth(1).is_some()
 }
 
 /// Returns a secret of several words, if its variable stands in quotes with it: `"SMTP_PASSWORD=abcd efgh"`.
