@@ -170,9 +170,9 @@ impl Remembered {
         let has_lines = finding.data_type.name == "LOCATION" && finding.value.contains('\n');
         let joined = has_lines.then(|| on_one_line(&finding.value));
         let bare = bare.filter(|name| is_distinctive(name));
-        let national =
-            if finding.data_type.name == "PHONE_NUMBER" { phones::national(&finding.value) } else { None };
-        let significant = national.as_ref().and_then(|_| phones::significant(&finding.value));
+        let phone = (finding.data_type.name == "PHONE_NUMBER").then_some(finding.value.as_str());
+        let national = phone.and_then(phones::national);
+        let significant = phone.and_then(phones::significant);
         let postcode = postal::joined_postcode(&finding.value);
         let dialled = national.is_some().then(|| finding.value.replacen('+', "00", 1));
         let padded = padded_date(&finding.data_type, &finding.value);

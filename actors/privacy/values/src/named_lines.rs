@@ -1,4 +1,4 @@
-//! Finds the names that a line's place gives away: in a letter's greeting, below its closing, and in a list of people.
+//! Finds the names that a line's place gives away: in a letter's greeting, below its closing, in a list of people, and above a column.
 
 use std::ops::Range;
 
@@ -55,6 +55,9 @@ pub fn names(text: &str) -> Vec<Range<usize>> {
         // A letter may begin after a tag, or after the quote of its cell.
         found.extend(greeted(line).or_else(|| greeted(line.rsplit_once(['>', '"'])?.1)).map(span_of));
         found.extend(listed_after_heading(whole).map(span_of));
+        if above.is_empty() || above.starts_with('#') {
+            found.extend(in_header(whole).into_iter().map(span_of));
+        }
         if name.is_some() && is_among(&CLOSINGS, above.trim_end_matches([',', '.'])) {
             found.extend(name.map(span_of));
         }
@@ -137,4 +140,16 @@ fn listed_after_heading(line: &str) -> impl Iterator<Item = &str> {
     items
         .filter_map(|item| leading_person(item.trim_matches(['*', ' ', '.', '\r'])))
         .filter(|name| !has_stand_in(name))
+}
+
+/// Returns the full names that head a table's columns, if two, and half of them, have a common given name.
+fn in_header(line: &str) -> Vec<&str> {
+    let Some(delimiter) = ['\t', '|', ';', ','].into_iter().find(|sign| line.contains(*sign)) else {
+        return Vec::new();
+    };
+    let cells = line.split(delimiter).map(|cell| cell.trim_matches([' ', '"', '\r']));
+    let names =
+        Vec::from_iter(cells.filter(|cell| leading_person(cell) == Some(cell) && !has_stand_in(cell)));
+    let given = names.iter().filter(|name| has_given_name(name)).count();
+    if given >= MIN_GIVEN_NAMES && 2 * given >= names.len() { names } else { Vec::new() }
 }

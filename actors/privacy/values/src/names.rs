@@ -190,7 +190,8 @@ pub fn is_surname_under(key: &str, value: &str) -> bool {
         && !places::names_place(value)
 }
 
-/// Returns whether a word that spells a name in another letter case is likely to be that name: it is in capitals, or all of a cell.
+/// Returns whether a word that spells a name in another letter case is likely to be that name: it is in capitals, all of a cell, a step of
+/// a path, a handle, greeted, or hardly a word of English.
 pub fn stands_out(text: &str, word: &Range<usize>) -> bool {
     const MIN_LETTERS: usize = 4;
     const BORDERS: [char; 7] = [',', ';', '\t', '\'', '"', '\r', '\n'];
@@ -200,7 +201,16 @@ pub fn stands_out(text: &str, word: &Range<usize>) -> bool {
         text[..word.start].ends_with(BORDERS) && after.starts_with(BORDERS) && !after[1..].starts_with(':');
     let is_constant = after.trim_start_matches(' ').starts_with(['=', '_']);
     let is_in_capitals = !written.contains(char::is_lowercase) && !is_constant;
-    written.chars().count() >= MIN_LETTERS && (is_cell || is_in_capitals)
+    let before = &text[..word.start];
+    let is_in_path = before.ends_with(['/', '@']) && !after.starts_with(['(', '_']);
+    let is_greeted = ["hi ", "hey ", "hello ", "dear ", "thanks "].iter().any(|greeting| {
+        before
+            .get(before.len().saturating_sub(greeting.len())..)
+            .is_some_and(|end| end.eq_ignore_ascii_case(greeting))
+    });
+    let is_no_word = || !is_constant && (!written.is_ascii() || given_names::has_given_name(written));
+    written.chars().count() >= MIN_LETTERS
+        && (is_cell || is_in_capitals || is_in_path || is_greeted || is_no_word())
 }
 
 /// Returns whether a value addresses a household: `Mr & Mrs Uren`, `The Vosper Family`.

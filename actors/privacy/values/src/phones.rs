@@ -56,7 +56,11 @@ pub fn national(number: &str) -> Option<String> {
 
 /// Returns its digits without a country code or a leading zero, as Spain writes them, and as a spreadsheet leaves them.
 pub fn significant(number: &str) -> Option<String> {
-    national(number)?.strip_prefix('0').map(String::from)
+    let is_national = number.starts_with('0') && !number.contains(char::is_alphabetic);
+    let digits =
+        if is_national { number.chars().filter(char::is_ascii_digit).collect() } else { national(number)? };
+    let rest = digits.strip_prefix('0')?;
+    (!is_national || rest.len() >= MIN_DIGITS).then(|| rest.to_owned())
 }
 
 /// Returns whether a value under a key such as `phone` is a screen's width or a model: `480px`, `Galaxy S24`.

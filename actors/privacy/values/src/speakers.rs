@@ -21,14 +21,19 @@ static TURN: LazyLock<Regex> = LazyLock::new(|| {
     ascii(&format!(r"^(?:{lead}({name}){end}|<v(?:\.\w+)* ({name})>)"))
 });
 
+/// `1/2/24, 09:14 - ` and `[01.02.24, 09:14:03] `, as WhatsApp writes them.
+static MESSENGER: LazyLock<Regex> = LazyLock::new(|| ascii(r"^\[?\d\d?[/.]\d\d?[/.]\d{2,4}, \d\d?:\d\d"));
+
 struct Turn {
     name: Range<usize>,
     /// Whether a time or a tag shows that it is a turn, and not a label such as `Action Items:`.
     is_marked: bool,
     has_given_name: bool,
+    /// Whether it has the date and time of a messenger's export, which programs' logs don't use.
+    is_of_messenger: bool,
 }
 
-/// Returns the full names of a text's speakers, if a third of its turns have a common given name.
+/// Returns the full names of a text's speakers, if a third of its turns have a common given name or are a messenger's.
 pub fn names(text: &str) -> Vec<Range<usize>> {
     let mut turns = Vec::new();
     let mut start = 0;
@@ -36,7 +41,7 @@ pub fn names(text: &str) -> Vec<Range<usize>> {
         let line = margins::content(&text[std::mem::replace(&mut start, end + 1)..end], true);
         turns.extend(turn(text, end - line.len()..end));
     }
-    let common = turns.iter().filter(|turn| turn.has_given_name).count();
+    let common = turns.iter().filter(|turn| turn.has_given_name || turn.is_of_messenger).count();
     if turns.len() < MIN_TURNS || 3 * common < turns.len() {
         return Vec::new();
     }
@@ -66,6 +71,7 @@ fn turn(text: &str, line: Range<usize>) -> Option<Turn> {
         name: span,
         is_marked: found[0].iter().any(|byte| byte.is_ascii_digit() || *byte == b'<'),
         has_given_name: given_names::has_given_name(name),
+        is_of_messenger: MESSENGER.is_match(head) && !everyday::has_business_word(name),
     })
 }
 

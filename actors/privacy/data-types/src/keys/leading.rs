@@ -13,6 +13,10 @@ const MAX_WORDS: usize = 4;
 /// These begin a remark on how to fill in a field.
 #[rustfmt::skip]
 const REMARKS: [&str; 10] = ["incl", "including", "inkl", "as", "if", "please", "dd", "mm", "tt", "yyyy"];
+/// These begin what a form says about the use of an answer.
+#[rustfmt::skip]
+const PURPOSES: [&str; 9] =
+    [" to reach ", " to contact ", " to call", " to send ", " where we ", " we can ", " can we ", " should we ", " for us to "];
 /// A key with one of these words names something else than the field around it.
 #[rustfmt::skip]
 const OTHER: [&str; 89] = [
@@ -71,11 +75,27 @@ impl Keys {
         if !key.first()?.is_ascii_uppercase() || !key.contains(&b' ') {
             return None;
         }
+        if let Some(field) = self.before_purpose(str::from_utf8(key).ok()?) {
+            return Some(field);
+        }
         let is_remark = |rest: &str| next_word(rest).is_some_and(|(word, _)| is_among(&REMARKS, word));
         let (head, _) = splits(str::from_utf8(key).ok()?).find(|(_, rest)| is_remark(rest))?;
         let field = self.read_words(head.as_bytes());
         let is_secret = field.rules.iter().any(|rule| rule.data_type.is_secret());
         (field.is_field() && !is_secret && field.role != Role::Person).then_some(field)
+    }
+
+    /// Reads a form's question that says what the answer is for: `Best number to reach you on`.
+    fn before_purpose(&self, question: &str) -> Option<Key<'_>> {
+        let (head, purpose) =
+            question.split_at(PURPOSES.iter().filter_map(|purpose| question.find(purpose)).min()?);
+        let is_for_calls = words(purpose).any(|word| is_among(&["reach", "contact", "call", "text"], word));
+        let field = self.read_words(head.as_bytes());
+        if field.rules.is_empty() && is_for_calls && words(head).last()?.eq_ignore_ascii_case("number") {
+            return Some(self.read_words(b"contact number"));
+        }
+        let is_personal = field.rules.first().is_some_and(|rule| !rule.data_type.is_secret());
+        (is_personal && field.role != Role::Person).then_some(field)
     }
 
     /// Returns a weak key for a number or a date before unknown words. Its value then needs its form, and a person's record.

@@ -41,7 +41,7 @@ const ROLES: [(Role, &str); 7] = [
         Role::Thing,
         "repository|repositories|repo|product|item|company|companies|organization|organisation|org|business|business profile|team|group|\
          project|app|application|package|file|label|plan|tool|service|store|shop|vendor|merchant|brand|bank|hotel|restaurant|channel|\
-         event|table|column|enterprise|department|campaign|list|license",
+         event|table|column|enterprise|department|campaign|list|license|shipping line|shipping lines|shipping method|shipping rate",
     ),
     (
         Role::Serial,

@@ -226,7 +226,8 @@ impl<'d> Evidence<'d> {
 
     /// Notes a value that counts although it lacks its key's form.
     fn unusual(&mut self, scope: &mut Scope<'d>, key: Key<'d>, rule: &'d Rule, leaf: &Leaf<'_>) {
-        if key.shows_person() {
+        // A ledger numbers its accounts.
+        if key.shows_person() && !(rule.row.name == "US_BANK_NUMBER" && leaf.text.len() <= "10100".len()) {
             scope.shows |= PERSONAL;
         }
         self.doubt_whole(scope, rule, Kind::Unusual, leaf);

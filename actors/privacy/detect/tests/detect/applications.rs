@@ -145,6 +145,6 @@ fn one_row_of_details_shows_a_person_in_each_column() {
     check_texts(&[
         "| | «PERSON Ann Trewin» | «PERSON Bob Polglase» |\n|--|--|--|\n\
          | Birthday | «DATE_OF_BIRTH 2 Jan 1981» | «DATE_OF_BIRTH 5 Apr 1975» |",
-        "| Task | Ann Trewin | Bob Polglase |\n|--|--|--|\n| Reset password | open | Monday |",
+        "| Task | «PERSON Ann Trewin» | «PERSON Bob Polglase» |\n|--|--|--|\n| Reset password | open | Monday |",
     ]);
 }

@@ -56,6 +56,7 @@ mod messages;
 mod named_columns;
 mod named_lines;
 mod observations;
+mod offices;
 mod one_person;
 mod one_record;
 mod ordinary;
