@@ -29,6 +29,11 @@ const ADDRESS: &str = "street address";
 
 static GAP: LazyLock<Finder<'static>> = LazyLock::new(|| Finder::new("   "));
 
+/// Returns whether a label, without its colon, stands above a name with its postal address.
+pub(crate) fn heads_block(label: &str) -> bool {
+    is_among(&BLOCK_LABELS, label) || is_among(&SHORT_LABELS, label)
+}
+
 /// Adds a record for each such block.
 pub(crate) fn read<'t>(input: Input<'t, '_>, records: &mut Records<'t>) {
     let bytes = input.text.as_bytes();

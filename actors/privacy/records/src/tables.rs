@@ -78,6 +78,7 @@ impl<'t> Candidate<'t, '_> {
         titled_border::read(self)
             .or_else(|| latex::read(self))
             .or_else(|| wiki::read(self))
+            .or_else(|| aligned::has_only_gaps(self).then(|| aligned::read(self))?)
             .or_else(|| boxed::read(self))
             .or_else(|| delimited::read(self))
             .or_else(|| aligned::read(self))

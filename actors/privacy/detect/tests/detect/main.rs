@@ -76,6 +76,7 @@ mod sensitive_outputs;
 mod services;
 mod short_forms;
 mod short_rows;
+mod signs_in_headings;
 mod spaced_rows;
 mod sparse_tables;
 mod split_keys;

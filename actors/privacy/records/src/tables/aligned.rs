@@ -12,6 +12,7 @@ use super::{
     two_lines,
     words::Measure,
 };
+use crate::side_by_side::heads_block;
 
 /// How many lines that are no rows may stand between two rows.
 const MAX_OTHER_LINES: usize = 2;
@@ -53,7 +54,7 @@ fn append_columns<'t>(table: &mut Table<'t>, block: Table<'t>) {
 /// A block that `continues` a table needs no known key.
 fn read_block<'t>(candidate: &Candidate<'t, '_>, continues: bool) -> Option<Table<'t>> {
     let line = candidate.line.between("", CONTINUED).unwrap_or(candidate.line);
-    if !may_be_header(line.text) {
+    if !may_be_header(line.text, candidate.vocabulary) {
         return None;
     }
     let mut lines = candidate.rest.clone();
@@ -116,12 +117,45 @@ fn read_block<'t>(candidate: &Candidate<'t, '_>, continues: bool) -> Option<Tabl
     Some(body.table)
 }
 
-fn may_be_header(line: &str) -> bool {
+fn may_be_header(line: &str, vocabulary: &dyn Vocabulary) -> bool {
     let bytes = line.as_bytes();
     let text = line.trim_ascii();
+    // The lines of an address may be equally long.
+    let may_be_street = || text.starts_with(|first| matches!(first, '1'..='9')) && !has_gap(text);
     text.starts_with(|c: char| c.is_alphanumeric() || matches!(c, '#' | '_' | '%') || is_icon(c))
+        && !may_be_street()
         && !text.ends_with([',', ';', '{', '('])
-        && memchr::memchr3(b'\t', b'=', b':', bytes).is_none()
+        && (memchr::memchr3(b'\t', b'=', b':', bytes).is_none() || has_signs_in_headings(text, vocabulary))
+}
+
+/// Returns whether a line's colons and equals signs belong to headings such as `Time (hh:mm)`, and give no known key a value.
+fn has_signs_in_headings(line: &str, vocabulary: &dyn Vocabulary) -> bool {
+    if !(has_gap(line) || line.starts_with("Unnamed: ")) || line.contains('\t') {
+        return false;
+    }
+    let is_key = |text: &str| shape::is_key(text, vocabulary);
+    let phrases = line.split("  ").map(str::trim_ascii).filter(|phrase| !phrase.is_empty());
+    if phrases.clone().all(|phrase| phrase.ends_with(':')) {
+        return !phrases.clone().any(|phrase| heads_block(phrase.trim_end_matches(':')));
+    }
+    let is_pair = |phrase: &str| {
+        phrase.split_once([':', '=']).is_some_and(|(key, _)| key.is_empty() || is_key(key.trim_end()))
+    };
+    let bare = phrases.clone().flat_map(|phrase| phrase.split(' ')).filter(|word| !word.contains([':', '=']));
+    let has_keys = phrases.clone().any(|phrase| !phrase.contains([':', '=']) && is_key(phrase))
+        || bare.filter(|word| is_key(word)).count() > 1;
+    has_keys && !phrases.clone().any(is_pair)
+}
+
+/// Returns whether gaps part a header's headings, so that its commas and bars lie inside them: `Last name, first name   Born`.
+pub(super) fn has_only_gaps(candidate: &Candidate<'_, '_>) -> bool {
+    let header = candidate.line.text;
+    let is_delimited =
+        |phrase: &str| phrase.trim_matches([' ', ',', ';', '|', '"']).len() < phrase.trim_ascii().len();
+    has_gap(header)
+        && header.contains([',', ';', '|'])
+        && !header.split("  ").any(is_delimited)
+        && candidate.rest.peek().is_some_and(|next| has_gap(next.text))
 }
 
 /// Returns whether a line has the columns' types, as R prints them below the headings: `<chr> <dbl>`.
@@ -328,12 +362,13 @@ impl<'t> Body<'t, '_> {
     fn confirms_header(&self) -> bool {
         let table = &self.table;
         let header = &table.header;
-        let odd = header.filled().filter(|text| !shape::is_plain_heading(text)).count();
+        let is_odd = |text: &&str| !shape::is_plain_heading(text) && !text.contains([':', '=', ',', '|']);
+        let odd = header.filled().filter(is_odd).count();
         let is_statement = shape::is_keyword(header.first()) || shape::is_statement(header.first());
+        let keys = header.count_keys(self.vocabulary);
         if odd > table.width() / 4 || is_statement || table.is_list_of_statements() {
             return false;
         }
-        let keys = header.count_keys(self.vocabulary);
         let is_upper = !header.texts().any(|text| text.contains(char::is_lowercase));
         let has_only_words = table.rows.iter().all(|row| {
             let is_word = |text: &str| !text.contains([' ', '_', '=', '(']) && !shape::is_type(text);

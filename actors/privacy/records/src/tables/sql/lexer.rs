@@ -171,11 +171,15 @@ impl<'t> Lexer<'t> {
             }
         };
         let inside = &self.rest()[opener..];
-        let length = inside
-            .iter()
-            .take(MAX_NAME_BYTES)
-            .take_while(|byte| **byte != b'\n')
-            .position(|byte| *byte == closer)?;
+        let end_from = |start: usize| {
+            let mut rest = inside.iter().take(MAX_NAME_BYTES).skip(start).take_while(|byte| **byte != b'\n');
+            Some(start + rest.position(|byte| *byte == closer)?)
+        };
+        let mut length = end_from(0)?;
+        // A name doubles the quotes in it.
+        while inside.get(length + 1) == Some(&closer) {
+            length = end_from(length + 2)?;
+        }
         let name = &self.text[self.at + opener..][..length];
         self.at += opener + length + 1;
         self.has_backslashes |= closer == b'`';
