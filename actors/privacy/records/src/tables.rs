@@ -16,6 +16,7 @@ mod lines;
 mod paired;
 mod quoted_cells;
 mod realign;
+mod resumed;
 mod row_shape;
 mod series;
 mod shape;
@@ -153,6 +154,7 @@ fn read_lines<'t>(
     let mut lines = Lines::new(input.text, input.start, Margin::None);
     let mut previous = "";
     let mut above = None;
+    let mut earlier = None;
     let mut is_in_diff = false;
     let mut read_to = input.start;
     while let Some(whole) = lines.next()
@@ -189,7 +191,8 @@ fn read_lines<'t>(
             continue;
         }
         let table = candidate.wide_table().or_else(|| candidate.bare_table());
-        if let Some(table) = table {
+        if let Some(mut table) = table {
+            earlier = resumed::resume(&mut table, earlier, input.vocabulary);
             read_to = table.span().end;
             previous = "";
             above = None;

@@ -81,9 +81,17 @@ pub fn bare(value: &str) -> Option<&str> {
     (name.len() < value.len() && is_whole(name)).then_some(name)
 }
 
+/// Returns a name as [`bare`] does, but whole if its remark is a former name or another full one.
+pub fn with_former_name(value: &str) -> &str {
+    let remark = value.split_once(['(', '[']).map_or("", |(_, remark)| remark.trim_end_matches([')', ']']));
+    let is_name = gives_former_name(remark) || given_names::is_common_full_name(remark);
+    let before_remark = value.split(['(', '[']).next().unwrap_or(value).trim_end();
+    if is_name { value } else { bare(value).unwrap_or(before_remark) }
+}
+
 /// Returns the words of a name, without its titles. A double name gives its halves too.
 pub fn words(name: &str) -> impl Iterator<Item = &str> {
-    let with_halves = name.split([' ', ',', '^']).flat_map(|word| {
+    let with_halves = name.split([' ', ',', '^', '(', ')', '[', ']']).flat_map(|word| {
         let halves = word.split('-').filter(move |half| half.len() < word.len() && !is_title(word));
         std::iter::once(word).chain(halves)
     });

@@ -20,7 +20,7 @@ pub(super) fn of(finding: &Finding) -> impl Iterator<Item = &str> {
         if is_whole { finding.value.as_str() } else { "" }
     };
     let is_part = |word: &&str| word.len() < finding.value.len() && !is_of_sentence(&finding.value, word);
-    let words = names::words(whole(PERSON)).filter(is_part);
+    let words = names::words(names::with_former_name(whole(PERSON))).filter(is_part);
     words.chain(postal::parts(whole("LOCATION")))
 }
 
@@ -35,7 +35,7 @@ pub(super) fn is_sought_alone(finding: &Finding, part: &str) -> bool {
 
 /// Returns whether a word of a name means its person also where it stands alone. A firm's words and a remark's don't.
 pub(crate) fn is_telling_word(name: &str, word: &str) -> bool {
-    let name = names::bare(name).unwrap_or(name);
+    let name = names::with_former_name(name);
     (word.chars().count() >= MIN_NAME_LETTERS || given_names::has_given_name(word))
         && name.contains(word)
         && is_distinctive(word)

@@ -60,6 +60,7 @@ mod offices;
 mod one_person;
 mod one_record;
 mod ordinary;
+mod page_breaks;
 mod parts_of_values;
 mod printed_layouts;
 mod printed_strings;

@@ -89,3 +89,24 @@ fn a_command_or_a_connection_string_may_follow_a_margin() {
         "2027-01-04 10:00:00 INFO Server=db;User Id=sa;Password=«PASSWORD myPassword»;\n",
     ]);
 }
+
+#[test]
+fn a_former_name_in_brackets_stays_hidden() {
+    let later = after("last_name,plan\nCumings (née Thayer),gold\nVosper (Treasurer),gold\n");
+    assert_eq!(later("Ask Thayer or the Treasurer."), "Ask [PERSON] or the Treasurer.");
+}
+
+#[test]
+fn a_record_of_a_line_ends_after_its_quote() {
+    let line = r#"email=an@x.example name="Ann Cole"; email=bo@x.example name="Bo Dunn""#;
+    let findings = Detector::builtin().scan_text(line, &Hints::default()).unwrap();
+    assert_eq!(&line[findings[0].record_span.clone()], r#"email=an@x.example name="Ann Cole""#);
+}
+
+#[test]
+fn a_nested_date_of_birth_shows_whose_a_name_is() {
+    check_texts(&[
+        "{\"name\": \"«PERSON Tia Wolk»\", \"personal\": {\"dob\": \"«DATE_OF_BIRTH 1980-01-02»\"}}",
+        "{\"name\": \"Harbour Lights\", \"lead\": {\"last_name\": \"«PERSON Wolk»\", \"dob\": \"«DATE_OF_BIRTH 1980-01-02»\"}}",
+    ]);
+}

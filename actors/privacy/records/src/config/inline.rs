@@ -40,7 +40,7 @@ pub(super) fn read<'t>(
         }
         end = end.max(line.end);
         tags::label_values(input, &mut values);
-        add_records(&values, line, records);
+        add_records(input.text, &values, line, records);
     }
     records.close_to(depth, end);
 }
@@ -62,11 +62,12 @@ fn fills_control(text: &str, value: &Value<'_>) -> bool {
 }
 
 /// Adds the record of a line, and another wherever its first key repeats.
-fn add_records<'t>(values: &[Value<'t>], line: Range<usize>, records: &mut Records<'t>) {
+fn add_records<'t>(text: &str, values: &[Value<'t>], line: Range<usize>, records: &mut Records<'t>) {
     records.open(None, Container::Record, line.start);
     let mut end = line.start;
     for (index, value) in values.iter().enumerate() {
         if index > 0 && value.key == values[0].key && value.span.start >= end {
+            end += usize::from(text[end..].starts_with(['"', '\'']));
             records.close(end);
             records.open(None, Container::Record, end);
         }

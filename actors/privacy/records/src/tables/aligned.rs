@@ -288,6 +288,8 @@ impl<'t> Body<'t, '_> {
             && others <= MAX_OTHER_LINES
             && let Some(line) = lines.next()
         {
+            let page = line.between("\x0c", "").filter(|_| !heads_page(line.text));
+            let line = page.unwrap_or(line);
             if !is_after_gap && let Some(row) = self.continuation(line) {
                 regular += 1;
                 self.table.rows.push(row);
@@ -311,7 +313,9 @@ impl<'t> Body<'t, '_> {
                 break;
             }
             let is_row = !is_repeat && !is_sentence(line.text) && !heads_page(line.text);
-            let fits = placed.is_aligned || (!is_after_gap && has_gap(line.text));
+            // A new page may have other widths.
+            let is_resumed = page.is_some() && placed.is_complete;
+            let fits = placed.is_aligned || is_resumed || (!is_after_gap && has_gap(line.text));
             // A short row, or a cell's second line.
             let is_fragment =
                 filled == 1 && placed.is_aligned && !is_after_gap && !placed.row.filled().any(is_remark);

@@ -2,12 +2,15 @@
 
 use std::ops::Range;
 
-use aesp_data_types::{keys::Stem, member_names::Uses};
+use aesp_data_types::{
+    keys::{Role, Stem},
+    member_names::Uses,
+};
 use aesp_decode::json::{Extent, Leaf, Member, Shape};
 
 use super::{
-    ABOUT_PERSON, Holds, NAMES_PERSON, Outline, PERSON_TYPE, PERSONAL, PERSONAL_NULL, Scope, Source,
-    is_attribute,
+    ABOUT_PERSON, BORN, Holds, NAMED, NAMES_PERSON, Outline, PERSON_TYPE, PERSONAL, PERSONAL_NULL, Scope,
+    Source, is_attribute,
 };
 use crate::{
     Place,
@@ -73,7 +76,12 @@ impl<'d> Evidence<'d> {
             self.settle_record(scope);
             outer.shows |=
                 if scope.uses.has(Uses::CONTACT) && scope.shows & PERSONAL != 0 { NAMES_PERSON } else { 0 };
-            let describes_outer = is_attribute(scope.key) || scope.key.stem == Some(Stem::Birth);
+            // A date of birth without a name is that of the record around it: `"personal": {"dob": …}`.
+            let is_nameless = scope.shows & (BORN | NAMED) == BORN
+                && scope.key.role == Role::None
+                && scope.position.is_none();
+            let describes_outer =
+                is_attribute(scope.key) || scope.key.stem == Some(Stem::Birth) || is_nameless;
             outer.shows |= if describes_outer { scope.shows & ABOUT_PERSON } else { 0 };
         }
         if scope.holds == Holds::Nothing && !scope.is_filled && scope.key.shows_person() {
