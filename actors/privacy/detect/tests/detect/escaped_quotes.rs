@@ -61,3 +61,12 @@ fn a_hidden_value_is_found_as_programs_and_letters_write_it() {
     assert_eq!(later("12 Fore Cres, 1012AB"), "[LOCATION], [LOCATION]");
     assert_eq!(later("date(1970, 12, 26)"), "date(1970, 12, 26)");
 }
+
+#[test]
+fn a_password_may_begin_like_a_pseudo_class() {
+    check_texts(&[
+        "user:bob password:«PASSWORD first-Xk29dlq7» ok",
+        "login password:«PASSWORD last-chance99»",
+        "user:bob,password:«PASSWORD active»,role:x",
+    ]);
+}

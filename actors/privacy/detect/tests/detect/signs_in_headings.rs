@@ -31,3 +31,8 @@ fn a_name_of_sql_may_have_doubled_quotes() {
 fn an_address_of_two_equally_long_lines_is_no_table() {
     check_texts(&["address: |\n  «LOCATION 4 Rue Haute\n  75001 Paris»\n"]);
 }
+
+#[test]
+fn a_header_may_begin_with_a_year() {
+    check_texts(&["2024 last_name first_name\n   1  «PERSON Oltmanns»     «PERSON Wiebke»\n"]);
+}

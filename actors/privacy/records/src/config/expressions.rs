@@ -78,7 +78,9 @@ pub(super) fn is_code(input: Input<'_, '_>, head: &Head<'_>, span: Range<usize>,
         !head.is_setting() || !name.starts_with(char::is_uppercase) || after.contains(['"', '\'']);
     let is_selector = head.sign == Sign::TightColon
         && is_among(&PSEUDO_CLASSES, name)
-        && after.trim_start().starts_with(['{', ',', ':', '-', '(', '+', '~', '>']);
+        && (head.key.contains('.') || input.text[..head.start].ends_with(['.', '#']))
+        && after.trim_start().starts_with(['{', ',', ':', '-', '(', '+', '~', '>'])
+        && after.contains('{');
     let is_function = rest.starts_with('(') && rest.contains(")=>");
     if is_reference(value)
         || is_keyword

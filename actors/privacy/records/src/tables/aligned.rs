@@ -121,7 +121,9 @@ fn may_be_header(line: &str, vocabulary: &dyn Vocabulary) -> bool {
     let bytes = line.as_bytes();
     let text = line.trim_ascii();
     // The lines of an address may be equally long.
-    let may_be_street = || text.starts_with(|first| matches!(first, '1'..='9')) && !has_gap(text);
+    let has_house_number = text.bytes().take("123 ".len()).find(|byte| !byte.is_ascii_digit()) == Some(b' ');
+    let may_be_street =
+        || has_house_number && !text.starts_with('0') && !has_gap(text) && !text.contains('_');
     text.starts_with(|c: char| c.is_alphanumeric() || matches!(c, '#' | '_' | '%') || is_icon(c))
         && !may_be_street()
         && !text.ends_with([',', ';', '{', '('])
