@@ -4,10 +4,11 @@ mod places;
 
 use std::{mem::take, sync::Arc};
 
+use aesp_scan::tenant;
 use ahash::AHashSet;
 use regex::{Regex, RegexBuilder};
 
-use crate::{BINARY, Finding, REPEATED, TOKEN, covered::nested, flattened, tenant};
+use crate::{BINARY, Finding, REPEATED, TOKEN, covered::nested, flattened};
 
 /// A pattern that matches all of these would allow anything.
 const SAMPLES: [&str; 3] = ["Ada.Quill@example.org", "4111111111111111", "x7-Kq_9!zR"];

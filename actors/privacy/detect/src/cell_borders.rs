@@ -2,7 +2,7 @@
 
 use std::{cell::LazyCell, collections::HashSet};
 
-use crate::hit::Hit;
+use aesp_scan::Hit;
 
 const DELIMITERS: [char; 4] = [',', ';', '|', '\t'];
 const SEPARATORS: [char; 5] = [' ', ',', ';', '|', '\t'];

@@ -2,11 +2,9 @@
 
 use std::sync::Arc;
 
-use crate::{
-    Detector, Finding,
-    hit::{Basis, Hit, resolve},
-    margins,
-};
+use aesp_scan::{Basis, Hit, resolve};
+
+use crate::{Detector, Finding, margins};
 
 /// Returns the findings, each followed by those that it covers.
 pub fn with_covered(findings: &[Finding]) -> impl Iterator<Item = &Finding> {
@@ -111,5 +109,5 @@ fn counts_beneath(detector: &Detector, cover: &Hit<'_>, hit: &Hit<'_>) -> bool {
     // Most addresses spell their owner's name, and are of no use without it.
     let is_word = matches!(hit.basis, Basis::Repeated | Basis::Remembered)
         && (hit.is_location() || hit.data_type.name == "PERSON");
-    !(is_word && Arc::ptr_eq(cover.data_type, &detector.builtin.mail))
+    !(is_word && Arc::ptr_eq(cover.data_type, &detector.rules.builtin.mail))
 }

@@ -1,152 +1,28 @@
-//! The compiled types, and the scans of a whole document or text.
+//! The scans of a whole document or text.
 
 use std::{
     collections::BTreeMap,
     fmt,
-    sync::{Arc, LazyLock, OnceLock},
+    sync::{Arc, LazyLock},
 };
 
-use aesp_data_types::{
-    keys::Keys,
-    literals::Literals,
-    rule::{Rule, ascii, list},
-    tables,
-};
+use aesp_data_types::tables;
 use aesp_decode::json::{Leaf, Visitor, walk};
-use aesp_values::{defaults, password_commands};
-use regex::bytes::{Regex, RegexSet, RegexSetBuilder};
+use aesp_scan::{Rules, Scan, tenant::Tenant};
 use serde_json::Value;
 
 use crate::{
-    BINARY, DataType, Error, Finding, Hints, Remembered, TOKEN,
+    DataType, Error, Finding, Hints, Remembered,
     covered::nested,
     evidence::{Evidence, Running},
     locate::{Known, Locate},
-    messages, rejected_inputs,
-    tenant::Tenant,
-    text::Scan,
 };
-
-/// What a literal in the text calls for.
-pub(crate) enum Trigger {
-    Prefix(Arc<Rule>),
-    Context(Arc<Rule>),
-    /// It begins a reference that may have a default.
-    Reference,
-    /// It is a part of a command that may be given a password.
-    Command,
-    /// It stands before the input that a validator has rejected.
-    RejectedInput,
-    /// A part of a message that names a field and its value.
-    Message,
-}
-
-/// The built-in types, which all detectors share.
-pub(crate) struct Builtin {
-    types: Vec<Arc<DataType>>,
-    pub(crate) keys: Arc<Keys>,
-    pub(crate) literals: Literals,
-    /// By the index of the literal.
-    pub(crate) triggers: Vec<Trigger>,
-    /// The rules that are tried at words with a digit.
-    pub(crate) alone: Vec<Arc<Rule>>,
-    any_alone: OnceLock<Regex>,
-    each_alone: OnceLock<RegexSet>,
-    pub(crate) token: Arc<DataType>,
-    pub(crate) binary: Arc<DataType>,
-    pub(crate) mail: Arc<DataType>,
-    pub(crate) person: Arc<DataType>,
-    pub(crate) location: Arc<DataType>,
-    pub(crate) card_expiry: Arc<DataType>,
-    pub(crate) card_security_code: Arc<DataType>,
-    pub(crate) ip: Arc<DataType>,
-    pub(crate) mac: Arc<DataType>,
-    pub(crate) password: Arc<DataType>,
-    pub(crate) secret: Arc<DataType>,
-}
-
-static BUILTIN: LazyLock<Builtin> = LazyLock::new(Builtin::new);
-
-impl Builtin {
-    fn new() -> Self {
-        let mut types = Vec::<Arc<DataType>>::new();
-        let mut keys = Keys::default();
-        let mut literals = Vec::new();
-        let mut triggers = Vec::new();
-        let mut alone = Vec::new();
-        for row in tables::rows() {
-            if types.last().is_none_or(|last| last.name != row.name) {
-                let (labels, classification, identifies) = row.kind;
-                let labels = labels.iter().map(|label| (*label).into()).collect();
-                let name = row.name.into();
-                let description = row.description.into();
-                types.push(Arc::new(DataType { name, description, labels, classification, identifies }));
-            }
-            let rule = Arc::new(Rule::new(row, Arc::clone(&types[types.len() - 1])));
-            list(row.fields).for_each(|name| keys.field(name).rules.push(Arc::clone(&rule)));
-            list(row.weak_fields).for_each(|name| keys.field(name).weak = Some(Arc::clone(&rule)));
-            literals.extend(list(row.prefixes).chain(list(row.context)));
-            triggers.extend(list(row.prefixes).map(|_| Trigger::Prefix(Arc::clone(&rule))));
-            triggers.extend(list(row.context).map(|_| Trigger::Context(Arc::clone(&rule))));
-            if row.prefixes.is_empty() && !row.alone.is_empty() {
-                alone.push(rule);
-            }
-        }
-        literals.extend(defaults::OPENERS);
-        triggers.extend(defaults::OPENERS.map(|_| Trigger::Reference));
-        literals.extend(password_commands::SIGNS);
-        triggers.extend(password_commands::SIGNS.map(|_| Trigger::Command));
-        literals.extend(messages::SIGNS);
-        triggers.extend(messages::SIGNS.map(|_| Trigger::Message));
-        literals.push(rejected_inputs::SIGN);
-        triggers.push(Trigger::RejectedInput);
-        tables::add_words(&mut keys);
-        let named = |name| Arc::clone(types.iter().find(|one| one.name == name).expect("in the tables"));
-        Self {
-            keys: Arc::new(keys),
-            literals: Literals::new(literals),
-            triggers,
-            alone,
-            any_alone: OnceLock::new(),
-            each_alone: OnceLock::new(),
-            token: named(TOKEN),
-            binary: named(BINARY),
-            mail: named("EMAIL_ADDRESS"),
-            person: named("PERSON"),
-            location: named("LOCATION"),
-            card_expiry: named("CARD_EXPIRY"),
-            card_security_code: named("CARD_SECURITY_CODE"),
-            ip: named("IP_ADDRESS"),
-            mac: named("MAC_ADDRESS"),
-            password: named("PASSWORD"),
-            secret: named("SECRET"),
-            types,
-        }
-    }
-
-    /// Returns one pattern for all of `alone`, which refuses most words faster than the set does.
-    pub(crate) fn any_alone(&self) -> &Regex {
-        self.any_alone.get_or_init(|| {
-            let patterns: Vec<_> = self.alone.iter().map(|rule| rule.row.alone).collect();
-            ascii(&format!(r"^(?:{})(?:\b|_)", patterns.join("|")))
-        })
-    }
-
-    pub(crate) fn each_alone(&self) -> &RegexSet {
-        self.each_alone.get_or_init(|| {
-            let patterns = self.alone.iter().map(|rule| format!(r"^(?:{})(?:\b|_)", rule.row.alone));
-            RegexSetBuilder::new(patterns).unicode(false).build().expect("literals, which a test compiles")
-        })
-    }
-}
 
 /// Finds the built-in types, and a tenant's own.
 #[derive(Clone)]
 pub struct Detector {
-    pub(crate) builtin: &'static Builtin,
-    pub(crate) keys: Arc<Keys>,
+    pub(crate) rules: Rules,
     pub(crate) own_types: Arc<[Arc<DataType>]>,
-    pub(crate) tenant: Option<Arc<Tenant>>,
     /// With a tenant's types, the detector without their patterns, words and fields.
     pub(crate) base: Option<Arc<Self>>,
     pub(crate) remembered: Option<Arc<Remembered>>,
@@ -166,10 +42,8 @@ impl Detector {
     pub fn builtin() -> Arc<Self> {
         static DETECTOR: LazyLock<Arc<Detector>> = LazyLock::new(|| {
             Arc::new(Detector {
-                builtin: &BUILTIN,
-                keys: Arc::clone(&BUILTIN.keys),
+                rules: Rules::default(),
                 own_types: Arc::default(),
-                tenant: None,
                 base: None,
                 remembered: None,
                 is_look_up: false,
@@ -184,14 +58,14 @@ impl Detector {
     /// [`Error::InvalidTypes`], which names the type and the cause.
     pub fn with_types(json: &str) -> Result<Arc<Self>, Error> {
         let builtin = Self::builtin();
-        let mut keys = Arc::clone(&builtin.keys);
-        let tenant = Tenant::read(json, &builtin, &mut keys).map_err(Error::InvalidTypes)?;
+        let mut keys = Arc::clone(&builtin.rules.keys);
+        let tenant = Tenant::read(json, builtin.rules.builtin, &mut keys).map_err(Error::InvalidTypes)?;
         if tenant.types().next().is_none() {
             return Ok(builtin);
         }
         let base = Self { own_types: tenant.types().cloned().collect(), ..Self::clone(&builtin) };
-        let tenant = Some(Arc::new(tenant));
-        Ok(Arc::new(Self { keys, tenant, base: Some(Arc::new(base.clone())), ..base }))
+        let rules = Rules { keys, tenant: Some(Arc::new(tenant)), ..Rules::default() };
+        Ok(Arc::new(Self { rules, base: Some(Arc::new(base.clone())), ..base }))
     }
 
     /// Returns a detector for the answer to a call about one person. A lone `name` or `city` in it needs no identifier beside it.
@@ -203,19 +77,20 @@ impl Detector {
     /// Returns the sensitive columns that a query of SQL renames, by their new names.
     #[must_use]
     pub fn aliases_in(&self, query: &str) -> BTreeMap<String, String> {
-        self.keys.aliases_in(query)
+        self.rules.keys.aliases_in(query)
     }
 
     /// Returns a detector for the answer to a query with these aliases.
     #[must_use]
     pub fn with_aliases(&self, aliases: &BTreeMap<String, String>) -> Arc<Self> {
-        let keys = Arc::new(self.keys.with_aliases(aliases.clone()));
-        Arc::new(Self { keys, ..self.clone() })
+        let keys = Arc::new(self.rules.keys.with_aliases(aliases.clone()));
+        let rules = Rules { keys, ..self.rules.clone() };
+        Arc::new(Self { rules, ..self.clone() })
     }
 
     /// Returns the built-in types, then the tenant's.
     pub fn types(&self) -> impl Iterator<Item = &Arc<DataType>> {
-        self.builtin.types.iter().chain(self.own_types.iter())
+        self.rules.builtin.types.iter().chain(self.own_types.iter())
     }
 
     pub(crate) fn is_own(&self, data_type: &Arc<DataType>) -> bool {
@@ -248,7 +123,7 @@ impl Detector {
     #[must_use]
     pub fn certain_credentials(&self, text: &str) -> Vec<&Arc<DataType>> {
         let mut hits = Vec::new();
-        Scan::new(self, text, &mut hits).credentials();
+        Scan::new(&self.rules, text, &mut hits).credentials();
         hits.retain(|hit| hit.confidence >= tables::CERTAIN);
         let is_found =
             |data_type: &&Arc<DataType>| hits.iter().any(|hit| Arc::ptr_eq(hit.data_type, data_type));

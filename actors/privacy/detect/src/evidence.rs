@@ -45,6 +45,7 @@ use aesp_data_types::{keys::Key, unlisted};
 use aesp_decode::json::{Extent, Leaf, Member, Scalar, Shift, Step, Visitor, walk};
 use aesp_fingerprint::whole_number;
 use aesp_records::Escapes;
+use aesp_scan::{Basis, Budget, Hit, Lexicon, Scan, rule_names};
 use aesp_values::{everyday, given_names, places, plausible};
 use serde_json::Value;
 
@@ -58,19 +59,14 @@ use self::{
 };
 use crate::{
     DataType, Detector, Error, Finding, MAX_FINDINGS, Opened, Place,
-    error::Budget,
-    hit::{Basis, Hit},
     labels::{Labels, Signs},
     layout::Layout,
-    lexicon::Lexicon,
     one_person::{self, Field},
     parts::{self, Part},
     plain_spelling,
     qualifier::{self, Qualified},
-    rule_names,
     schema::Declared,
     staff,
-    text::Scan,
 };
 
 /// The members whose strings continue from chunk to chunk of a stream.
@@ -171,11 +167,11 @@ impl<'d> Evidence<'d> {
             Ok(evidence)
         };
         let evidence = judge(Labels::default())?;
-        if !evidence.signs.suggest_labels(&detector.keys) {
+        if !evidence.signs.suggest_labels(&detector.rules.keys) {
             return Ok(evidence);
         }
         let labels =
-            Labels::of_document(&detector.keys, json, evidence.running.as_deref().unwrap_or_default())?;
+            Labels::of_document(&detector.rules.keys, json, evidence.running.as_deref().unwrap_or_default())?;
         if labels.is_empty() { Ok(evidence) } else { judge(labels) }
     }
 
@@ -286,7 +282,7 @@ impl<'d> Evidence<'d> {
         } else if hit.is_certain && hit.basis == Basis::Form && whole_number(value).is_some() {
             self.respelled.push((hit.data_type, value.into()));
         }
-        if hit.rule == rule_names::KEY && Arc::ptr_eq(hit.data_type, &self.detector.builtin.person) {
+        if hit.rule == rule_names::KEY && Arc::ptr_eq(hit.data_type, &self.detector.rules.builtin.person) {
             self.note_half_of_name(value);
         }
         self.hits.push((leaf, hit));
@@ -298,11 +294,12 @@ impl<'d> Evidence<'d> {
             !name.contains(' ') && everyday::is_distinctive(name) && given_names::has_given_name(name)
         };
         if everyday::is_everyday(half) && is_given(&self.latest_name) {
-            self.respelled.push((&self.detector.builtin.person, format!("{} {half}", self.latest_name)));
+            self.respelled
+                .push((&self.detector.rules.builtin.person, format!("{} {half}", self.latest_name)));
         }
         // A login or a profile's link in the same record may join them.
         if let Some(handle) = aesp_values::names::as_handle(&self.latest_name, half) {
-            self.respelled.push((&self.detector.builtin.person, handle));
+            self.respelled.push((&self.detector.rules.builtin.person, handle));
         }
         half.clone_into(&mut self.latest_name);
     }
@@ -311,14 +308,14 @@ impl<'d> Evidence<'d> {
     fn repeat(&mut self, hit: Hit<'d>, value: &str) {
         let value = plain_spelling(hit.data_type, value);
         self.repeated.insert(&value, (hit.data_type, hit.confidence.min(REPEATED)));
-        if Arc::ptr_eq(hit.data_type, &self.detector.builtin.person) {
+        if Arc::ptr_eq(hit.data_type, &self.detector.rules.builtin.person) {
             let bare = aesp_values::names::bare(&value);
             let usual = aesp_values::names::in_running_text(bare.unwrap_or(&value));
             let spellings = bare.map(String::from).into_iter().chain(usual);
             self.respelled.extend(spellings.map(|name| (hit.data_type, name)));
         }
         // An e-mail address has its form in any letter case.
-        if !Arc::ptr_eq(hit.data_type, &self.detector.builtin.mail) {
+        if !Arc::ptr_eq(hit.data_type, &self.detector.rules.builtin.mail) {
             self.respelled.push((hit.data_type, value.into()));
         }
     }
@@ -371,7 +368,7 @@ impl<'d> Evidence<'d> {
     }
 
     fn member_name(&mut self, scope: &Scope<'d>, name: &Leaf<'_>) -> Result<(), Error> {
-        let mut scan = Scan::new(self.detector, name.text, &mut self.scratch);
+        let mut scan = Scan::new(&self.detector.rules, name.text, &mut self.scratch);
         scan.run(Key::default(), "", &self.budget)?;
         let displaced = scan.displaced;
         self.keep_displaced(name, Key::default(), displaced);
@@ -379,7 +376,7 @@ impl<'d> Evidence<'d> {
             self.enclosed_value(scope, name);
         }
         if self.scratch.is_empty() && plausible::full_name(name.text) && !places::names_place(name.text) {
-            let person = &self.detector.builtin.person;
+            let person = &self.detector.rules.builtin.person;
             let hit = Hit::new(0, name.text.len(), person, unlisted::CONFIDENCE, Basis::Surroundings);
             if given_names::has_given_name(name.text) {
                 self.scratch.push(hit.by(rule_names::RECORD));
@@ -415,7 +412,7 @@ impl<'d> Visitor for Evidence<'d> {
     #[inline]
     fn leaf(&mut self, scope: &mut Scope<'d>, leaf: &Leaf<'_>) -> Result<(), Error> {
         let is_name = leaf.place == Place::Name && leaf.written.is_none();
-        if is_name && scope.has_plain_name && self.detector.tenant.is_none() {
+        if is_name && scope.has_plain_name && self.detector.rules.tenant.is_none() {
             self.leaves += 1;
             return Ok(());
         }

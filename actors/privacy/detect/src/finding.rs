@@ -6,11 +6,6 @@ use aesp_decode::json::Place;
 
 use crate::{DataType, Opened, Qualifier};
 
-/// The rule of a finding that only repeats a certain one of the same document.
-pub const REPEATED: &str = "repeated";
-/// The rule of a finding that only repeats a [`Remembered`](crate::Remembered) value.
-pub const REMEMBERED: &str = "remembered";
-
 /// A sensitive value and where it is.
 #[derive(Clone, Debug)]
 pub struct Finding {

@@ -7,17 +7,14 @@ use std::{
     ops::Range,
 };
 
+use aesp_scan::{BY_KEY, Basis, Hit, rule_names};
 use aesp_values::{
     diffs::{CUT_BYTES, PADDING, cut_lines},
     plausible,
 };
 
 pub(crate) use self::settings::beside_hidden;
-use crate::{
-    Finding,
-    hit::{BY_KEY, Basis, Hit},
-    rule_names,
-};
+use crate::Finding;
 
 const DELIMITERS: [char; 5] = [',', ';', '\t', '|', '>'];
 

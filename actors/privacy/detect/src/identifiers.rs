@@ -4,10 +4,9 @@ use std::cell::OnceCell;
 
 use aesp_decode::words::{run_end, run_start};
 use aesp_records::is_program;
+use aesp_scan::{Hit, rule_names};
 use aesp_values::{artifacts, file_names};
 use ahash::AHashSet;
-
-use crate::{hit::Hit, rule_names};
 
 /// How far an identifier reaches from a hit.
 const REACH: usize = 64;

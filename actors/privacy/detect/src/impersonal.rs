@@ -5,10 +5,9 @@
 use aesp_data_types::{keys::Keys, rule::is_among};
 use aesp_decode::json::Leaf;
 use aesp_records::{Event, Vocabulary};
+use aesp_scan::{Basis, Hit};
 use aesp_values::{key_words::words, plausible};
 use ahash::AHashSet;
-
-use crate::hit::{Basis, Hit};
 
 const REGIONS: [&str; 6] = ["country", "state", "province", "region", "nationality", "bundesland"];
 #[rustfmt::skip]

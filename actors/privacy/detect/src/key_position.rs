@@ -1,9 +1,10 @@
 //! Keeps repeated and remembered values out of keys. A masked key breaks its file, and shows what the value is.
 
 use aesp_decode::words::{run_end, run_start};
+use aesp_scan::Hit;
 use aesp_values::source_code;
 
-use crate::{Place, hit::Hit};
+use crate::Place;
 
 /// How far a key, and the blanks around it, reach from a hit.
 const REACH: usize = 64;

@@ -108,7 +108,7 @@ impl<'d> Labels<'d> {
         events: &[Event<'_>],
         text: &Leaf<'_>,
     ) -> Result<Self, Error> {
-        let keys = &*detector.keys;
+        let keys = &*detector.rules.keys;
         let mut signs = Signs::default();
         for event in events {
             let (Event::Open { key, .. } | Event::Value(Value { key, .. })) = event else { continue };

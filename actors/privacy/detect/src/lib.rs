@@ -7,22 +7,18 @@
 //! in `aesp_data_types`; `docs/reference/data-types.md` has the rules. A document with text in base64 is read with that text decoded (`blobs`).
 //!
 //! With a tenant's types the first pass also runs without them, so that they only add findings. Of findings that overlap, one holds the
-//! others (`covered`). `aesp_decode` walks the JSON and decodes escapes, and `aesp_values` checks single values.
+//! others (`covered`). `aesp_decode` walks the JSON and decodes escapes, `aesp_scan` scans each text, and `aesp_values` checks single values.
 
 mod addressed;
-mod addresses;
 mod allow;
 mod blobs;
 mod cell_borders;
 mod covered;
-mod credentials;
 mod detector;
-mod error;
 mod evidence;
 mod finding;
 #[cfg(any(test, fuzzing))]
 pub mod fuzzing;
-mod hit;
 mod hunks;
 mod identifiers;
 mod impersonal;
@@ -30,31 +26,21 @@ mod key_position;
 mod labels;
 mod layout;
 mod lead;
-mod lexicon;
 mod locate;
-mod logins;
-mod lookalikes;
 mod margins;
-mod messages;
 mod one_person;
 mod one_record;
 mod parts;
 mod qualifier;
-mod references;
-mod rejected_inputs;
 mod remembered;
-mod rule_names;
 mod schema;
 mod slots;
-mod spellings;
 mod splice;
 mod staff;
 mod stream;
-mod tenant;
 #[cfg(test)]
 #[path = "../tests/unit/mod.rs"]
 mod tests;
-mod text;
 mod texts;
 mod units;
 mod value_spelling;
@@ -66,13 +52,16 @@ pub use aesp_decode::{
 };
 pub use aesp_fingerprint::Fingerprint;
 pub use aesp_records::{Outer, Slot};
+pub use aesp_scan::{
+    Error, MAX_FINDINGS, MAX_HELD_BYTES,
+    rule_names::{REMEMBERED, REPEATED},
+};
 pub use aesp_values::phones;
 pub use allow::{AllowList, Allowance};
 pub use blobs::{Opened, as_scanned, escaped, with_blobs_decoded};
 pub use covered::{flattened, with_covered};
 pub use detector::Detector;
-pub use error::{Error, MAX_FINDINGS, MAX_HELD_BYTES};
-pub use finding::{Finding, Hints, REMEMBERED, REPEATED};
+pub use finding::{Finding, Hints};
 pub use one_record::{calendar_entries, is_one_record};
 pub use qualifier::Qualifier;
 pub use remembered::Remembered;

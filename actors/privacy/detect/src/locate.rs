@@ -7,6 +7,7 @@ use aesp_decode::{
     json::{Leaf, Scalar, Visitor, shifted},
     words::{stands_apart, without_zero_fraction},
 };
+use aesp_scan::{Basis, Hit, Lexicon, resolve, rule_names, unfold};
 use aesp_values::continued;
 
 use crate::{
@@ -15,16 +16,12 @@ use crate::{
     cell_borders,
     covered::layered,
     evidence::{Evidence, is_running},
-    hit::{Basis, Hit, resolve},
     hunks,
     identifiers::Identifiers,
     impersonal,
     key_position::is_in_key,
-    lexicon::Lexicon,
     margins, plain_spelling,
     remembered::{self, coincidences, columns::Columns},
-    rule_names,
-    spellings::unfold,
 };
 
 const MIN_HIGHLIGHTED_BYTES: usize = "**A** B".len();
@@ -200,12 +197,12 @@ impl<'d> Locate<'d> {
             coincidences::drop_from(leaf.text, &mut self.scratch);
         }
         if self.has_sought_values && leaf.place == Place::Text {
-            impersonal::drop_from(&self.detector.keys, leaf, &mut self.scratch);
+            impersonal::drop_from(&self.detector.rules.keys, leaf, &mut self.scratch);
         }
         if !self.scratch.is_empty() && !self.main.evidence.layout.passages.is_empty() {
             self.scratch.extend(hunks::cut_cells(leaf.text, &self.scratch));
             self.scratch.sort_by_key(|hit| hit.start);
-            self.scratch.extend(hunks::beside_hidden(&self.detector.keys, leaf.text, &self.scratch));
+            self.scratch.extend(hunks::beside_hidden(&self.detector.rules.keys, leaf.text, &self.scratch));
             self.scratch.sort_by_key(|hit| hit.start);
         }
         Ok(())
@@ -315,7 +312,7 @@ impl<'d> Locate<'d> {
             }
             if !is_covered && place == Place::Text {
                 pass.addressed.find(text, |Range { start, end }| {
-                    let person = &self.detector.builtin.person;
+                    let person = &self.detector.rules.builtin.person;
                     let hit = Hit::new(start, end, person, remembered::CONFIDENCE, Basis::Repeated);
                     add(Hit { is_certain: false, ..hit });
                 });

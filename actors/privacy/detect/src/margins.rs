@@ -2,9 +2,8 @@
 
 use std::{cell::LazyCell, ops::Range};
 
+use aesp_scan::Hit;
 use aesp_values::plausible;
-
-use crate::hit::Hit;
 
 /// No shorter line of a value is sought elsewhere.
 const MIN_CERTAIN_BYTES: usize = 8;

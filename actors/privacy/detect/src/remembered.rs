@@ -24,6 +24,7 @@ use std::{
 
 use aesp_decode::words::stands_apart;
 use aesp_fingerprint::{HashKey, next_part, plain_part, whole_number};
+use aesp_scan::Budget;
 use aesp_values::{
     dates::Date,
     everyday::is_distinctive,
@@ -33,7 +34,7 @@ use aesp_values::{
 use ahash::{AHashMap, AHashSet};
 
 use self::{file_names::People, sketches::Sketches};
-use crate::{DataType, Detector, Error, Finding, Fingerprint, Hints, Place, error::Budget};
+use crate::{DataType, Detector, Error, Finding, Fingerprint, Hints, Place};
 
 /// Below that of any other evidence, which then names the type.
 pub(crate) const CONFIDENCE: f32 = 0.4;

@@ -59,21 +59,23 @@ pub(crate) fn annotate<'d>(
     key: &mut Key<'d>,
 ) {
     let said = |word: &'static str| schemas.iter().filter_map(move |schema| schema[word].as_str());
-    let named =
-        |name| detector.data_type(name).filter(|data_type| !Arc::ptr_eq(data_type, &detector.builtin.token));
+    let named = |name| {
+        detector.data_type(name).filter(|data_type| !Arc::ptr_eq(data_type, &detector.rules.builtin.token))
+    };
     if let Some(data_type) = said("x-data-type").find_map(named) {
-        let is_binary = Arc::ptr_eq(data_type, &detector.builtin.binary);
+        let is_binary = Arc::ptr_eq(data_type, &detector.rules.builtin.binary);
         *declared = if is_binary { Declared::Base64 } else { Declared::Type(data_type) };
     } else if said("x-data-type").any(|name| name == "NONE") {
         *declared = Declared::Harmless;
     } else if said("format").any(|format| format == "password")
         || schemas.iter().any(|schema| schema["writeOnly"] == true)
     {
-        *declared = Declared::Type(&detector.builtin.password);
+        *declared = Declared::Type(&detector.rules.builtin.password);
     } else if said("contentEncoding").any(is_base64) {
         *declared = Declared::Base64;
-    } else if let Some(format) =
-        said("format").map(|format| detector.keys.read(format.as_bytes())).find(|key| !key.rules.is_empty())
+    } else if let Some(format) = said("format")
+        .map(|format| detector.rules.keys.read(format.as_bytes()))
+        .find(|key| !key.rules.is_empty())
     {
         *key = format;
     }

@@ -79,8 +79,11 @@ impl<'a> Slots<'a> {
     }
 
     fn read(&self) -> Vec<Slot> {
-        let mut reader =
-            Reader { keys: &Detector::builtin().builtin.keys, findings: self.findings, slots: Vec::new() };
+        let mut reader = Reader {
+            keys: &Detector::builtin().rules.builtin.keys,
+            findings: self.findings,
+            slots: Vec::new(),
+        };
         // Plain text is malformed as JSON.
         let _ = walk(self.json, &mut reader, &mut ());
         reader.slots
@@ -95,7 +98,7 @@ fn is_in(arguments: &[&str], finding: &Finding) -> bool {
 #[must_use]
 pub fn names_third_party(key: &str) -> bool {
     let detector = Detector::builtin();
-    detector.builtin.keys.read(key.as_bytes()).names_third_party()
+    detector.rules.builtin.keys.read(key.as_bytes()).names_third_party()
 }
 
 struct Reader<'a> {

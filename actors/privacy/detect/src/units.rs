@@ -3,9 +3,10 @@
 //! INVARIANT: where a unit ends and what it is scanned with depend on the text alone, never on how much of it has arrived.
 
 use aesp_decode::words::is_base64;
+use aesp_scan::Budget;
 use aesp_values::private_keys::{BODY_OFFSET, KEY_LINE_BYTES};
 
-use crate::{Detector, Error, Finding, error::Budget, lead::Lead, locate::Known};
+use crate::{Detector, Error, Finding, lead::Lead, locate::Known};
 
 /// Text without a boundary is scanned in windows of this size, of which the first half is a unit.
 const WINDOW_BYTES: usize = 16 << 10;
@@ -161,7 +162,7 @@ impl Units {
         let findings = self.scan(tools)?;
         let unit = &self.text[self.scanned - self.base..self.read - self.base];
         if !self.is_in_line && unit.ends_with('\n') {
-            self.lead.note(&tools.detector.keys, self.scanned, unit, findings.len());
+            self.lead.note(&tools.detector.rules.keys, self.scanned, unit, findings.len());
         }
         self.advance(self.read);
         Ok(findings)

@@ -30,14 +30,6 @@ const ESCAPES: [Escapes; 17] = [
     Escapes::Encoded(Encoding::Words),
 ];
 
-/// Returns the plain spelling of a value of this type with its map, if that differs from the value.
-pub(crate) fn folded_value(data_type: &DataType, text: &str) -> Option<Folded> {
-    if !may_fold(text.as_bytes()) {
-        return None;
-    }
-    if data_type.is_secret() { Folded::without_controls(text) } else { Folded::new(text) }
-}
-
 /// Returns a value as it reads, however it was typeset or escaped: `4111&nbsp;1111` is `4111 1111`. A secret loses only its colours.
 #[must_use]
 pub fn plain_spelling<'t>(data_type: &DataType, written: &'t str) -> Cow<'t, str> {

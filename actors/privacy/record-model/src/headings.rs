@@ -10,6 +10,16 @@ pub const SQL_TYPES: [&str; 14] = [
     "text", "varchar", "char", "character", "bpchar", "citext", "string", "bytea", "date", "timestamp", "int", "integer", "bigint", "numeric",
 ];
 
+/// The labels of a name with its postal address.
+#[rustfmt::skip]
+pub const BLOCK_LABELS: [&str; 17] = [
+    "bill to", "billed to", "ship to", "shipped to", "sold to", "deliver to", "invoice to", "billing address", "shipping address", "delivery address",
+    "invoice address", "mailing address", "rechnungsadresse", "lieferadresse", "rechnungsanschrift", "lieferanschrift", "adresse de livraison",
+];
+/// These need a colon, because they also head the columns of tables.
+pub const SHORT_LABELS: [&str; 8] =
+    ["address", "adresse", "customer", "buyer", "recipient", "consignee", "patient", "employee"];
+
 /// How tags, the targets of links, character references and the names of emoji begin and end.
 const MARKUP: [(&str, char); 6] =
     [("<", '>'), ("](", ')'), ("&uarr", ';'), ("&darr", ';'), ("&varr", ';'), (" :", ':')];
@@ -67,4 +77,10 @@ pub fn is_cast(text: &str) -> bool {
     // A capitalised word is a type of a programming language.
     let name = target.split(['(', ' ']).next().unwrap_or_default();
     is_among(&SQL_TYPES, name) && !(name.starts_with(char::is_uppercase) && name.contains(char::is_lowercase))
+}
+
+/// Returns whether a label, without its colon, stands above a name with its postal address.
+#[must_use]
+pub fn heads_block(label: &str) -> bool {
+    is_among(&BLOCK_LABELS, label) || is_among(&SHORT_LABELS, label)
 }

@@ -2,6 +2,7 @@
 
 pub mod bytes;
 mod encoding;
+pub mod escaped_letters;
 mod generated;
 pub mod headings;
 mod model;

@@ -72,3 +72,14 @@ pub fn raised_suffix(text: &str) -> Option<&str> {
         .into_iter()
         .find(|suffix| inside.strip_prefix(suffix).is_some_and(|rest| rest.starts_with("</sup>")))
 }
+
+/// Returns whether a character is beyond ASCII, and is punctuation, a space or a symbol.
+#[must_use]
+#[inline]
+pub fn is_symbol(sign: char) -> bool {
+    matches!(
+        sign,
+        '\u{80}'..='\u{bf}' | '\u{2000}'..='\u{2bff}' | '\u{3000}'..='\u{3004}' | '\u{3008}'..='\u{303f}'
+            | '\u{fe00}'..='\u{fe6f}' | '\u{feff}'..='\u{ff20}' | '\u{ff5c}' | '\u{1f000}'..='\u{1faff}'
+    )
+}

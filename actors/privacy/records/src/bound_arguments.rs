@@ -3,8 +3,9 @@
 use std::{borrow::Cow, ops::Range};
 
 use aesp_record_model::{Container, Escapes, Form, Input, Records, Value, words::begins_with};
+use aesp_tables::tuples;
 
-use crate::{statement_logs::bound_columns, tables::tuples};
+use crate::statement_logs::bound_columns;
 
 const VERBS: [&str; 4] = ["insert ", "update ", "delete from ", "select "];
 /// Each with the sign before it, which a message's format seldom has.

@@ -28,7 +28,6 @@ use std::ops::Range;
 
 pub(crate) use self::changes::new_values;
 pub use self::commands::{option_key, password_option};
-pub(crate) use self::markup::is_symbol;
 pub(crate) use self::signs::has_known_key;
 use aesp_record_model::{Input, Records};
 

@@ -3,9 +3,10 @@
 use std::{borrow::Cow, ops::Range};
 
 use aesp_record_model::{Container, Escapes, Form, Input, Records, Value};
+use aesp_tables::tuples;
 use memchr::memmem;
 
-use crate::{code, statement_logs::bound_columns, tables::tuples};
+use crate::{code, statement_logs::bound_columns};
 
 const KEY: &str = "Key (";
 const EQUALS: &str = ")=(";

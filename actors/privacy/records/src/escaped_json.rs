@@ -2,6 +2,7 @@
 //! The caller reads it decoded, and so a URL that is the value of another's query.
 
 use aesp_record_model::{Container, Escapes, Form, Records, Value, shell_apostrophe, words::begins_with};
+use aesp_tables::cell_length;
 
 const ENCODED_STARTS: [&str; 3] = ["%7B%22", "%5B%7B%22", "{%22"];
 
@@ -82,16 +83,4 @@ fn in_single_quotes(text: &[u8]) -> (usize, Escapes) {
 fn in_cell(text: &str) -> (usize, Escapes) {
     let length = cell_length(text);
     (length, if text[..length].contains('\\') { Escapes::Doubled(b'"') } else { Escapes::None })
-}
-
-/// Returns the length up to the first quote that isn't doubled.
-pub(crate) fn cell_length(text: &str) -> usize {
-    let mut length = 0;
-    loop {
-        length = text[length..].find('"').map_or(text.len(), |skipped| length + skipped);
-        if !text[length..].starts_with("\"\"") {
-            return length;
-        }
-        length += 2;
-    }
 }

@@ -7,12 +7,10 @@ use aesp_record_model::{
     bytes::line_end,
     words::{has_digit, is_among},
 };
+use aesp_tables::is_prose;
 use memchr::memmem::Finder;
 
-use crate::{
-    phrases::{self, MAX_LINE_BYTES},
-    tables::is_prose,
-};
+use crate::phrases::{self, MAX_LINE_BYTES};
 
 /// Three dots are an ellipsis.
 const MIN_DOTS: usize = 4;

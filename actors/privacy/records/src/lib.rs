@@ -12,7 +12,6 @@ mod config;
 mod dashes;
 mod database_logs;
 mod escaped_json;
-mod escaped_letters;
 mod forms;
 #[cfg(any(test, fuzzing))]
 pub mod fuzzing;
@@ -27,7 +26,6 @@ mod side_by_side;
 mod slots;
 mod sql_cases;
 mod statement_logs;
-mod tables;
 
 pub use aesp_record_model::{
     Container, Encoding, Escapes, Event, Form, Key, MAX_NESTING, Records, SqlNotation, Value, Vocabulary,
@@ -36,9 +34,9 @@ pub use aesp_record_model::{
     titles::has_identifier,
     words::{is_among, is_particle, is_particle_in_name, raised_suffix},
 };
+pub use aesp_tables::{HeadlessTable, RowShape, table_around};
 pub use angle_brackets::in_angle_brackets;
 pub use config::{option_key, password_option};
 pub use margin::without_margin;
 pub use read::{is_plain_line, is_program, read};
 pub use slots::{Outer, Slot, slots};
-pub use tables::{HeadlessTable, RowShape, table_around};

@@ -28,7 +28,7 @@ use crate::{
     bound_arguments,
     code::{self, Language, Passage, Role, Syntax},
     config, dashes, database_logs, escaped_json, forms, headed, leaders, printed_strings, redis,
-    side_by_side, sql_cases, statement_logs, tables,
+    side_by_side, sql_cases, statement_logs,
 };
 
 /// How deep texts are read in texts, as in a string in a diff in a code fence. Each level reads its bytes once more.
@@ -249,7 +249,7 @@ fn read_source<'t>(input: Input<'t, '_>, language: Language, depth: usize, recor
     let mut inner = Records::default();
     match language {
         Language::Sql => {
-            tables::read(input, records);
+            aesp_tables::read(input, records);
             read_accounts(input, &mut inner);
         }
         // A script's unquoted words are values.
@@ -289,7 +289,7 @@ fn read_data<'t>(input: Input<'t, '_>, depth: usize, records: &mut Records<'t>) 
     let text = input.text;
     let first_event = records.events().len();
     let mut ranges = aesp_documents::read(input, records);
-    ranges.extend(tables::read(input, records));
+    ranges.extend(aesp_tables::read(input, records));
     // An indented literal may be a setting's value, and `[[servers]]` is a heading.
     let is_document = |range: &Range<usize>| {
         (range.start == input.start || text[..range.start].ends_with('\n'))

@@ -3,9 +3,8 @@
 use std::{ops::Range, sync::LazyLock};
 
 use aesp_record_model::{Container, Escapes, Form, Input, Records, Value, bytes::line_end};
+use aesp_tables::is_value;
 use memchr::memmem::Finder;
-
-use crate::tables::is_value;
 
 static FIRST_ITEM: LazyLock<Finder<'static>> = LazyLock::new(|| Finder::new("1) \""));
 

@@ -5,34 +5,19 @@ use std::{ops::Range, sync::LazyLock};
 use aesp_record_model::{
     Container, Escapes, Form, Input, Records, Value,
     bytes::{after_spaces, line_end},
+    headings::{BLOCK_LABELS, SHORT_LABELS},
     words::{has_digit, is_among},
 };
+use aesp_tables::is_prose;
 use memchr::memmem::Finder;
 
-use crate::{
-    phrases::{self, MAX_LINE_BYTES, Phrase},
-    tables::is_prose,
-};
+use crate::phrases::{self, MAX_LINE_BYTES, Phrase};
 
 const MAX_BLOCK_LINES: usize = 7;
-/// The labels of a name with its postal address.
-#[rustfmt::skip]
-const BLOCK_LABELS: [&str; 17] = [
-    "bill to", "billed to", "ship to", "shipped to", "sold to", "deliver to", "invoice to", "billing address", "shipping address", "delivery address",
-    "invoice address", "mailing address", "rechnungsadresse", "lieferadresse", "rechnungsanschrift", "lieferanschrift", "adresse de livraison",
-];
-/// These need a colon, because they also head the columns of tables.
-const SHORT_LABELS: [&str; 8] =
-    ["address", "adresse", "customer", "buyer", "recipient", "consignee", "patient", "employee"];
 /// The key of the lines below a block's first.
 const ADDRESS: &str = "street address";
 
 static GAP: LazyLock<Finder<'static>> = LazyLock::new(|| Finder::new("   "));
-
-/// Returns whether a label, without its colon, stands above a name with its postal address.
-pub(crate) fn heads_block(label: &str) -> bool {
-    is_among(&BLOCK_LABELS, label) || is_among(&SHORT_LABELS, label)
-}
 
 /// Adds a record for each such block.
 pub(crate) fn read<'t>(input: Input<'t, '_>, records: &mut Records<'t>) {

@@ -1,5 +1,6 @@
 //! Says what surrounds a value in a text, so that another value can be written there without changing what the text means.
 
+mod cells;
 mod hl7;
 mod json;
 mod line;
@@ -13,8 +14,6 @@ use std::ops::Range;
 
 pub use self::{json::Outer, slot::Slot};
 use aesp_record_model::Vocabulary;
-
-use crate::tables;
 
 /// Stands for each value while the text is read, so that a value's own signs don't count.
 const FILLER: &str = "X9x9";
@@ -40,7 +39,7 @@ pub fn slots(text: &str, spans: &[Range<usize>], vocabulary: &dyn Vocabulary) ->
     sql::assign(&blank, &mut gaps);
     hl7::assign(&blank, &mut gaps);
     if !line::is_card(&blank) {
-        tables::assign_cells(&blank, vocabulary, &mut gaps);
+        cells::assign(&blank, vocabulary, &mut gaps);
     }
     line::assign(&blank, &mut gaps);
     let found = gaps.slots.into_iter().zip(gaps.spans);
@@ -48,7 +47,7 @@ pub fn slots(text: &str, spans: &[Range<usize>], vocabulary: &dyn Vocabulary) ->
 }
 
 /// The values of a text, and the slots that are known so far. The first reader that knows one decides.
-pub(crate) struct Gaps {
+struct Gaps {
     spans: Vec<Range<usize>>,
     slots: Vec<Option<Slot>>,
 }
@@ -59,12 +58,12 @@ impl Gaps {
         first..self.spans.partition_point(|span| span.end <= range.end).max(first)
     }
 
-    pub(crate) fn has_unknown(&self, range: &Range<usize>) -> bool {
+    fn has_unknown(&self, range: &Range<usize>) -> bool {
         self.slots[self.within(range)].contains(&None)
     }
 
     /// Asks for the slot of each value in a range that has none yet, in order.
-    pub(crate) fn assign(&mut self, range: Range<usize>, mut slot: impl FnMut(Range<usize>) -> Option<Slot>) {
+    fn assign(&mut self, range: Range<usize>, mut slot: impl FnMut(Range<usize>) -> Option<Slot>) {
         for index in self.within(&range) {
             if self.slots[index].is_none() {
                 self.slots[index] = slot(self.spans[index].clone());

@@ -24,7 +24,7 @@ pub(super) fn mark(list: &AllowList, json: &[u8], findings: &[Finding], is_allow
 impl Vocabulary for AllowList {
     fn knows(&self, key: &str) -> bool {
         let mut pointers = self.0.iter().flat_map(|entry| &entry.pointers);
-        Detector::builtin().keys.read(key.as_bytes()).is_field()
+        Detector::builtin().rules.keys.read(key.as_bytes()).is_field()
             || pointers.any(|pointer| pointer.rsplit('/').next() == Some(key))
     }
 }

@@ -7,6 +7,7 @@ use aesp_data_types::{
 };
 use aesp_decode::json::Leaf;
 use aesp_records::Form;
+use aesp_scan::tenant;
 use aesp_values::{
     couples, given_names,
     names::{is_keyword_name, is_written_as_name},
@@ -14,7 +15,6 @@ use aesp_values::{
 };
 
 use super::{Evidence, captions, scope::Scope};
-use crate::tenant;
 
 const STEP_KEYS: [&str; 6] =
     ["run", "uses", "command", "script", "ansible.builtin.command", "ansible.builtin.shell"];
@@ -28,7 +28,7 @@ impl<'d> Evidence<'d> {
         if scope.key.is_field() {
             self.field_for(scope, leaf)
         } else if leaf.within.is_some() {
-            self.detector.keys.read_inner_alias(leaf.name()).unwrap_or(scope.key)
+            self.detector.rules.keys.read_inner_alias(leaf.name()).unwrap_or(scope.key)
         } else {
             scope.key
         }
@@ -46,7 +46,7 @@ impl<'d> Evidence<'d> {
             return Key { rules: &[], ..key };
         }
         // A result may describe its columns, each with a `name`.
-        if name == "name" && self.detector.keys.is_alias(name) && is_column_name(leaf.text) {
+        if name == "name" && self.detector.rules.keys.is_alias(name) && is_column_name(leaf.text) {
             return Key { rules: &[], weak: key.rules.first().map(|rule| &**rule), ..key };
         }
         // Only a program has anything but values under a key that a tenant lists.
@@ -86,7 +86,7 @@ impl<'d> Evidence<'d> {
             || (leaf.written.is_some() && is_make_target(name, leaf))
             || builds_object(name)
             || key.is_count(leaf.text)
-            || captions::is_caption(&self.detector.keys, key, name, leaf.text, leaf.form());
+            || captions::is_caption(&self.detector.rules.keys, key, name, leaf.text, leaf.form());
         if is_about_field { Key { rules: &[], weak: None, ..key } } else { key }
     }
 }

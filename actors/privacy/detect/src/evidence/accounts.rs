@@ -2,8 +2,9 @@
 
 use std::{collections::BTreeSet, mem::take};
 
+use aesp_scan::{Hit, rule_names};
+
 use super::{Evidence, names::HASHER};
-use crate::{hit::Hit, rule_names};
 
 #[derive(Default)]
 pub(super) struct Accounts {

@@ -3,10 +3,9 @@
 use std::ops::Range;
 
 use aesp_records::{Event, Form};
+use aesp_scan::Hit;
 use aesp_values::nearby_names::{name_as_label, name_before_detail, name_of_entry, names_near};
 use ahash::AHashSet;
-
-use crate::hit::Hit;
 
 pub(super) const CONFIDENCE: f32 = 0.8;
 /// So many names, each before an address that is no role's, are a list of people.

@@ -3,14 +3,12 @@
 use std::sync::Arc;
 
 use aesp_decode::json::Leaf;
+use aesp_scan::{Basis, Hit};
 use aesp_values::{plausible, postal};
 use ahash::AHashSet;
 
 use super::{Evidence, doubts::Kind, names::HASHER, scope::Scope, unlisted};
-use crate::{
-    DataType,
-    hit::{Basis, Hit},
-};
+use crate::DataType;
 
 /// So many different hidden values show the type of a column of any length.
 const ENOUGH_VALUES: usize = 3;
@@ -55,11 +53,11 @@ impl<'d> Evidence<'d> {
     fn type_by_form(&self, value: &str) -> Option<&'d Arc<DataType>> {
         if unlisted::may_be_name(value) {
             let is_name = plausible::name(value) && plausible::leading_name(value) == value;
-            is_name.then_some(&self.detector.builtin.person)
+            is_name.then_some(&self.detector.rules.builtin.person)
         } else if is_day(value) {
             self.detector.data_type("DATE_OF_BIRTH")
         } else {
-            postal::is_address(value).then_some(&self.detector.builtin.location)
+            postal::is_address(value).then_some(&self.detector.rules.builtin.location)
         }
     }
 }

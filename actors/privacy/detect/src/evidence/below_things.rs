@@ -2,6 +2,7 @@
 
 use aesp_data_types::rule::Rule;
 use aesp_decode::json::Leaf;
+use aesp_scan::{Basis, Hit};
 use aesp_values::{everyday, given_names, places, plausible, things};
 
 use super::{
@@ -11,7 +12,6 @@ use super::{
     scope::{BORN, NAMED, OF_OBJECT, OF_PLACE, PAIR, PERSONAL, Scope, THING},
     unlisted::{CONFIDENCE, Candidate, may_be_name},
 };
-use crate::hit::{Basis, Hit};
 
 impl<'d> Evidence<'d> {
     pub(super) fn below_thing(&mut self, scope: &Scope<'d>, rule: &'d Rule, leaf: &Leaf<'_>) {

@@ -6,6 +6,7 @@ use aesp_data_types::{
     rule::{Rule, is_among},
 };
 use aesp_records::{Form, in_angle_brackets};
+use aesp_scan::tenant;
 use aesp_values::{
     captions::{
         MAX_CAPTION_BYTES, begins_sentence, is_button, is_column_number, is_column_type, is_command,
@@ -15,8 +16,6 @@ use aesp_values::{
     key_words::words,
     phones, plausible, validation,
 };
-
-use crate::tenant;
 
 #[rustfmt::skip]
 const TOTALS: [&str; 18] = [

@@ -5,9 +5,10 @@ use std::ops::Range;
 use aesp_data_types::keys::Key;
 use aesp_decode::json::Leaf;
 use aesp_records::Form;
+use aesp_scan::{Hit, rule_names};
 
 use super::{Evidence, scope::Scope};
-use crate::{Error, hit::Hit, rule_names};
+use crate::Error;
 
 /// How far before its value a key ends at most.
 const GAP_BYTES: usize = 128;

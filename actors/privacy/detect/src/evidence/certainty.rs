@@ -2,12 +2,8 @@
 
 use aesp_decode::json::Leaf;
 use aesp_records::Form;
+use aesp_scan::{Basis, Hit, rule_names};
 use aesp_values::{everyday, names, passwords, plausible, source_code};
-
-use crate::{
-    hit::{Basis, Hit},
-    rule_names,
-};
 
 /// A less confident form is also that of other numbers.
 pub(super) const WELL_FORMED: f32 = 0.6;

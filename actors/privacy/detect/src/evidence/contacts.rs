@@ -1,12 +1,12 @@
 //! Values that are a person's contact data without being one identifier: `ann@example.org, 07700 900121`.
 
 use aesp_data_types::keys::Key;
+use aesp_scan::Hit;
 
 use super::{
     scope::{NAMES_PERSON, PERSONAL},
     unlisted,
 };
-use crate::hit::Hit;
 
 pub(super) const MAX_BYTES: usize = 160;
 

@@ -1,6 +1,7 @@
 //! Judges a value by what the schema or the document's own format declares: a type, a Secret's data, or encoded content.
 
 use aesp_decode::{json::Leaf, words::is_base64};
+use aesp_scan::{Basis, Hit, rule_names};
 use aesp_values::{masks::is_masked, plausible};
 
 use super::{
@@ -13,8 +14,6 @@ use super::{
 use crate::{
     Place,
     blobs::{self, Content},
-    hit::{Basis, Hit},
-    rule_names,
     schema::Declared,
 };
 
@@ -23,7 +22,7 @@ impl<'d> Evidence<'d> {
     #[inline]
     pub(super) fn declared(&mut self, scope: &mut Scope<'d>, leaf: &Leaf<'_>) {
         let text = leaf.text;
-        let builtin = self.detector.builtin;
+        let builtin = self.detector.rules.builtin;
         let whole = |data_type, rule| Hit::new(0, text.len(), data_type, 1.0, Basis::Surroundings).by(rule);
         match (scope.declared, leaf.name()) {
             (Declared::Type(data_type), _) if !text.trim().is_empty() && !is_masked(text) => {
@@ -55,7 +54,7 @@ impl<'d> Evidence<'d> {
         {
             scope.declared = Declared::Nothing;
         }
-        let binary = Hit::new(0, leaf.text.len(), &self.detector.builtin.binary, 1.0, Basis::Form);
+        let binary = Hit::new(0, leaf.text.len(), &self.detector.rules.builtin.binary, 1.0, Basis::Form);
         let binary = binary.by(rule_names::BINARY);
         match (content, scope.declared, leaf.name()) {
             (Content::Unreadable, ..) => self.scratch.push(binary),

@@ -9,6 +9,7 @@ use aesp_data_types::{
 };
 use aesp_decode::json::Leaf;
 use aesp_records::Form;
+use aesp_scan::{Basis, Hit, rule_names};
 use aesp_values::{key_words::words, names, plausible, postal};
 
 use super::{
@@ -17,11 +18,7 @@ use super::{
     scope::Scope,
     unlisted::{self, CONFIDENCE},
 };
-use crate::{
-    DataType,
-    hit::{Basis, Hit},
-    rule_names,
-};
+use crate::DataType;
 
 const EXPIRY_WORDS: [&str; 7] = ["exp", "expiry", "expiration", "expires", "expdate", "valid", "ablaufdatum"];
 const SECURITY_KEYS: [&str; 5] = ["cid", "prüfnummer", "prüfziffer", "sicherheitscode", "cryptogramme"];
@@ -69,7 +66,7 @@ pub(super) fn is_home(key: Key<'_>, name: &str) -> bool {
 impl<'d> Evidence<'d> {
     /// Judges a value in which nothing was found. Returns whether it has the form of an address or an expiry.
     pub(super) fn detail(&mut self, scope: &Scope<'d>, key: Key<'d>, leaf: &Leaf<'_>) -> bool {
-        let builtin = self.detector.builtin;
+        let builtin = self.detector.rules.builtin;
         let whole = |data_type| Hit::new(0, leaf.text.len(), data_type, CONFIDENCE, Basis::Surroundings);
         if self.card_detail(scope, leaf) {
             return true;
@@ -133,7 +130,7 @@ impl<'d> Evidence<'d> {
     /// Notes a value that counts if the document has a card's number. Returns whether it is one.
     #[inline]
     fn card_detail(&mut self, scope: &Scope<'d>, leaf: &Leaf<'_>) -> bool {
-        let builtin = self.detector.builtin;
+        let builtin = self.detector.rules.builtin;
         let name = Self::key_text(&self.labels, scope, leaf);
         let data_type = if is_expiry(name, leaf.text) {
             &builtin.card_expiry
@@ -154,7 +151,7 @@ impl<'d> Evidence<'d> {
             && (unlisted::may_be_name(leaf.text)
                 || names::is_caseless(leaf.text)
                 || names::has_joined_particle(leaf.text))
-            && remembered.type_of_cell(self.detector, leaf.text) == Some(&self.detector.builtin.person)
+            && remembered.type_of_cell(self.detector, leaf.text) == Some(&self.detector.rules.builtin.person)
             && (is_among(&ALIASES, key) || !unlisted::is_about_thing(key))
     }
 
@@ -184,7 +181,7 @@ impl<'d> Evidence<'d> {
     /// Returns whether a value under a key such as `city` was masked as a place in the session.
     pub(super) fn is_remembered_place(&self, hit: &Hit<'_>, leaf: &Leaf<'_>) -> bool {
         let Some(remembered) = &self.detector.remembered else { return false };
-        hit.data_type == &self.detector.builtin.location
+        hit.data_type == &self.detector.rules.builtin.location
             && remembered.type_of_cell(self.detector, leaf.text) == Some(hit.data_type)
     }
 
@@ -201,7 +198,7 @@ impl<'d> Evidence<'d> {
         if !names_addressee || !(follows_sign() || follows_heading()) {
             return;
         }
-        let builtin = self.detector.builtin;
+        let builtin = self.detector.rules.builtin;
         let is_name = plausible::full_name(value.text);
         let beside = match key.rules.first() {
             Some(rule) if rule.row.name == "LOCATION" && value.form() == Form::Prose => {

@@ -5,6 +5,7 @@ use aesp_data_types::{
     rule::{Rule, is_among},
 };
 use aesp_decode::json::Leaf;
+use aesp_scan::{Basis, Hit, Scan};
 use aesp_values::plausible;
 
 use super::{
@@ -13,11 +14,7 @@ use super::{
     scope::{BORN, NAMED, OF_OBJECT, OF_PLACE, OF_SALE, Scope, THING},
     unlisted,
 };
-use crate::{
-    Place,
-    hit::{Basis, Hit},
-    text::Scan,
-};
+use crate::Place;
 
 /// What a record must have for such a number to be its person's.
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -59,7 +56,7 @@ pub(super) fn implied_key(heading: &str, value: &str) -> Option<&'static str> {
 impl<'d> Evidence<'d> {
     pub(super) fn implied_number(&mut self, scope: &Scope<'d>, leaf: &Leaf<'_>) {
         let key = implied_key(Self::key_text(&self.labels, scope, leaf), leaf.text).unwrap_or_default();
-        if let Some(rule) = self.detector.keys.read(key.as_bytes()).weak {
+        if let Some(rule) = self.detector.rules.keys.read(key.as_bytes()).weak {
             self.document_number(scope, rule, leaf);
         }
     }
@@ -78,7 +75,12 @@ impl<'d> Evidence<'d> {
             _ => Needs::NameOrBirthDate,
         };
         let mut hits = Vec::new();
-        Scan::new(self.detector, leaf.text, &mut hits).value(rule, 0, leaf.text.len(), Basis::Surroundings);
+        Scan::new(&self.detector.rules, leaf.text, &mut hits).value(
+            rule,
+            0,
+            leaf.text.len(),
+            Basis::Surroundings,
+        );
         hits.retain(|hit| (rule.row.check)(&leaf.text[hit.start..hit.end]));
         for hit in hits {
             // A number of JSON is masked as a whole.

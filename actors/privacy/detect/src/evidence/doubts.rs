@@ -7,6 +7,7 @@ use std::{collections::BTreeMap, mem::take, ops::Range, sync::Arc};
 use aesp_data_types::keys::Stem;
 use aesp_decode::json::Leaf;
 use aesp_records::Form;
+use aesp_scan::{Basis, Hit, rule_names};
 use aesp_values::{given_names, places, things};
 use ahash::AHashSet;
 
@@ -23,11 +24,7 @@ use super::{
     },
     unlisted::{Candidate, Tally},
 };
-use crate::{
-    DataType,
-    hit::{Basis, Hit},
-    remembered, rule_names,
-};
+use crate::{DataType, remembered};
 
 /// So many common given names beside a price show buyers, and not goods.
 const MIN_BUYERS: usize = 3;

@@ -9,6 +9,7 @@ use aesp_data_types::{
 };
 use aesp_decode::json::{Leaf, Member};
 use aesp_records::Form;
+use aesp_scan::{BY_KEY, Basis, Hit, rule_names};
 use aesp_values::{
     checksums::digits,
     key_words::words,
@@ -17,11 +18,7 @@ use aesp_values::{
 };
 
 use super::{Evidence, doubts::Kind, scope::Scope};
-use crate::{
-    Place,
-    hit::{BY_KEY, Basis, Hit},
-    rule_names,
-};
+use crate::Place;
 
 const MAX_DEPTH: u8 = 4;
 /// Under a key such as `mobile` or `cell`, a shorter number may be anything.
@@ -150,7 +147,7 @@ impl<'d> Evidence<'d> {
     ) -> Enclosing<'d> {
         let name = scope.label.map_or(member.name(), |number| &self.labels.label(number).text);
         let is_plain = scope.has_plain_name && scope.label.is_none();
-        if !is_plain && let Some(field) = Enclosing::of_path(&self.detector.keys, name) {
+        if !is_plain && let Some(field) = Enclosing::of_path(&self.detector.rules.keys, name) {
             return field;
         }
         // The items of a cell have its label.

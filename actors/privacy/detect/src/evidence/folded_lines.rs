@@ -5,15 +5,11 @@ use aesp_decode::{
     folding::Folded,
     line_folds::{line_folds, may_have_folds},
 };
+use aesp_scan::{Basis, Hit, Scan, resolve, unfold};
 use memchr::{memchr, memrchr};
 
 use super::Evidence;
-use crate::{
-    Error,
-    hit::{Basis, Hit, resolve},
-    spellings::unfold,
-    text::Scan,
-};
+use crate::Error;
 
 /// The properties of iCalendar and vCard that people write in.
 const FREE_TEXTS: [&str; 4] = ["DESCRIPTION", "SUMMARY", "COMMENT", "NOTE"];
@@ -39,7 +35,7 @@ impl Evidence<'_> {
                 self.read_folded_property(&joined, start)?;
             }
             let mut hits = Vec::new();
-            Scan::new(self.detector, &joined.text, &mut hits).run(Key::default(), "", &self.budget)?;
+            Scan::new(&self.detector.rules, &joined.text, &mut hits).run(Key::default(), "", &self.budget)?;
             for mut hit in hits {
                 let value = &joined.text[hit.start..hit.end];
                 unfold(&mut hit, &joined, start);

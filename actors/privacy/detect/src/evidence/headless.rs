@@ -11,6 +11,7 @@ use std::ops::Range;
 
 use aesp_decode::words::{run_end, run_start};
 use aesp_records::{Event, HeadlessTable, table_around};
+use aesp_scan::Hit;
 use aesp_values::{
     everyday,
     given_names::{self, letters},
@@ -20,7 +21,6 @@ use aesp_values::{
 use ahash::AHashSet;
 
 use super::{certainty::WELL_FORMED, unlisted};
-use crate::hit::Hit;
 
 pub(super) const CONFIDENCE: f32 = 0.85;
 /// In fewer rows, the values of any column may all differ.

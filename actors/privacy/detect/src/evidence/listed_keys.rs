@@ -3,10 +3,10 @@
 use aesp_data_types::rule::Rule;
 use aesp_decode::json::Leaf;
 use aesp_records::Form;
+use aesp_scan::{Basis, Scan, rule_names};
 use aesp_values::source_code;
 
 use super::{Evidence, scope::Scope};
-use crate::{hit::Basis, rule_names, text::Scan};
 
 impl<'d> Evidence<'d> {
     /// Returns the rules of the listed keys around a container's members.
@@ -27,7 +27,7 @@ impl<'d> Evidence<'d> {
             return;
         }
         let first = self.scratch.len();
-        let mut scan = Scan::new(self.detector, leaf.text, &mut self.scratch);
+        let mut scan = Scan::new(&self.detector.rules, leaf.text, &mut self.scratch);
         for rule in &scope.listed {
             scan.value(rule, 0, leaf.text.len(), Basis::Surroundings);
         }

@@ -7,15 +7,10 @@ use std::{
 };
 
 use aesp_decode::json::{Leaf, Step, Visitor};
+use aesp_scan::{Basis, Hit, rule_names};
 
 use super::Evidence;
-use crate::{
-    Error, MAX_FINDINGS,
-    hit::{Basis, Hit},
-    labels::Labels,
-    parts::Part,
-    rule_names,
-};
+use crate::{Error, MAX_FINDINGS, labels::Labels, parts::Part};
 
 struct Line {
     leaf: usize,

@@ -10,10 +10,10 @@ use aesp_data_types::{
 };
 use aesp_decode::json::Leaf;
 use aesp_records::Form;
+use aesp_scan::{Basis, Scan, rule_names};
 use aesp_values::{key_words::words, plausible, source_code};
 
 use super::{Evidence, scope::Scope};
-use crate::{hit::Basis, rule_names, text::Scan};
 
 /// A key that ends with one of these describes an entry, or configures the map.
 #[rustfmt::skip]
@@ -171,7 +171,7 @@ impl<'d> Evidence<'d> {
         {
             return;
         }
-        let mut scan = Scan::new(self.detector, leaf.text, &mut self.scratch);
+        let mut scan = Scan::new(&self.detector.rules, leaf.text, &mut self.scratch);
         for rule in scope.map.rules {
             scan.value(rule, 0, leaf.text.len(), Basis::Surroundings);
         }

@@ -9,13 +9,12 @@ use aesp_data_types::{
     member_names::Uses,
 };
 use aesp_decode::classes::Classes;
+use aesp_scan::{Budget, Scan};
 use aesp_values::plausible;
 use ahash::RandomState;
 
 use super::{attributes, maps::Map, ordinary::Ordinary};
-use crate::{
-    Detector, error::Budget, layout::is_surname_key, one_person::Path, qualifier::Qualifier, text::Scan,
-};
+use crate::{Detector, layout::is_surname_key, one_person::Path, qualifier::Qualifier};
 
 /// A name of letters alone that is shorter holds no built-in type.
 const PLAIN_NAME_BYTES: usize = 32;
@@ -196,7 +195,7 @@ fn has_no_hits(text: &str) -> bool {
     let detector = Detector::builtin();
     let mut hits = Vec::new();
     let scanned =
-        Scan::new(&detector, text, &mut hits).run(Key::default(), "", &Budget::for_bytes(text.len()));
+        Scan::new(&detector.rules, text, &mut hits).run(Key::default(), "", &Budget::for_bytes(text.len()));
     scanned.is_ok() && hits.is_empty()
 }
 
@@ -204,11 +203,11 @@ impl<'d> Name<'d> {
     /// Lends a name's reading, which is too large to return cheaply.
     #[inline]
     pub(super) fn with<T>(detector: &'d Detector, text: &str, reader: impl FnOnce(&Self) -> T) -> T {
-        let keys = &detector.builtin.keys;
+        let keys = &detector.rules.builtin.keys;
         let spelling = match Spelling::of(text.as_bytes()) {
             // A tenant's fields change what names mean.
-            Some(spelling) if Arc::ptr_eq(&detector.keys, keys) => spelling,
-            _ => return reader(&Self::read(&detector.keys, text)),
+            Some(spelling) if Arc::ptr_eq(&detector.rules.keys, keys) => spelling,
+            _ => return reader(&Self::read(&detector.rules.keys, text)),
         };
         KEPT.with_borrow_mut(|kept| {
             if let Some(at) = kept.position(spelling) {
@@ -296,8 +295,8 @@ mod tests {
     fn a_tenants_field_is_read_after_others_have_seen_its_name() {
         let builtin = Detector::builtin();
         let mut tenant = Detector::clone(&builtin);
-        std::sync::Arc::make_mut(&mut tenant.keys).field("badge").rules =
-            builtin.keys.read(b"email").rules.into();
+        std::sync::Arc::make_mut(&mut tenant.rules.keys).field("badge").rules =
+            builtin.rules.keys.read(b"email").rules.into();
         assert!(!is_field(&builtin, "badge"));
         assert!(is_field(&tenant, "badge"));
         assert!(!is_field(&builtin, "badge"));

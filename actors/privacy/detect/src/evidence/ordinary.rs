@@ -13,6 +13,7 @@ use aesp_decode::{
     json::{Member, Scalar, Shape, Step},
     prefilter::is_timestamp,
 };
+use aesp_scan::Scan;
 use aesp_values::{postal, things};
 
 use super::{
@@ -24,7 +25,7 @@ use super::{
     text_records::KnownKeys,
     unlisted, values,
 };
-use crate::{schema::Declared, text::Scan};
+use crate::schema::Declared;
 
 /// What a name says that doesn't take another's key.
 #[derive(Clone, Copy)]
@@ -76,8 +77,8 @@ impl<'d> Evidence<'d> {
     /// Returns whether nothing but their own names gives keys or types to a record's members.
     #[inline]
     pub(super) fn is_ordinary(&self, record: &Scope<'d>) -> bool {
-        self.detector.tenant.is_none()
-            && Arc::ptr_eq(&self.detector.keys, &self.detector.builtin.keys)
+        self.detector.rules.tenant.is_none()
+            && Arc::ptr_eq(&self.detector.rules.keys, &self.detector.rules.builtin.keys)
             && self.running.is_none()
             && self.labels.is_empty()
             && record.schemas.is_empty()
@@ -149,7 +150,7 @@ impl<'d> Evidence<'d> {
         if needs_judging {
             return false;
         }
-        let mut scan = Scan::new(self.detector, text, &mut self.scratch);
+        let mut scan = Scan::new(&self.detector.rules, text, &mut self.scratch);
         let is_harmless =
             scan.run_classified(classes, key, name, &self.budget).is_ok() && self.scratch.is_empty();
         self.scratch.clear();
@@ -174,6 +175,6 @@ impl<'d> Evidence<'d> {
         };
         !classes.has(Classes::FOLDING.and(Classes::DELIMITER))
             && !may_be_personal()
-            && aesp_records::is_plain_line(text, &KnownKeys::new(&self.detector.keys, text, false))
+            && aesp_records::is_plain_line(text, &KnownKeys::new(&self.detector.rules.keys, text, false))
     }
 }

@@ -9,16 +9,11 @@ use aesp_data_types::{
 };
 use aesp_decode::{json::Leaf, words::without_zero_fraction};
 use aesp_records::Form;
+use aesp_scan::{BY_KEY, Basis, Hit, Scan, rule_names};
 use aesp_values::{joined, masks::is_masked, names, plausible};
 
 use super::{Evidence, contacts, doubts::Kind, scope::Scope, unlisted, values::ODD};
-use crate::{
-    Error,
-    hit::{BY_KEY, Basis, Hit},
-    parts::Part,
-    rule_names,
-    text::Scan,
-};
+use crate::{Error, parts::Part};
 
 const SEPARATORS: &str = ",;:|/-–—•·#*\"(";
 /// Words that only lead to an identifier.
@@ -64,8 +59,8 @@ impl<'d> Evidence<'d> {
         if self.scratch.is_empty() && !(key.names_third_party() && text.contains([' ', '-'])) {
             return;
         }
-        let phone = self.detector.keys.read(b"mobile").rules;
-        Scan::new(self.detector, text, &mut self.scratch).field(phone, 0, text.len());
+        let phone = self.detector.rules.keys.read(b"mobile").rules;
+        Scan::new(&self.detector.rules, text, &mut self.scratch).field(phone, 0, text.len());
     }
 
     /// Returns the rule of a certain key or a person's, unless one hit is all of the value.
@@ -125,7 +120,7 @@ impl<'d> Evidence<'d> {
         let mut values = Vec::new();
         for gap in gaps(text, &hits) {
             let name = Self::key_text(&self.labels, scope, leaf);
-            let part = without_label(&self.detector.keys, text, gap);
+            let part = without_label(&self.detector.rules.keys, text, gap);
             let value = &text[part.clone()];
             let is_usual = rule.row.shape.is_empty() && (rule.row.check)(value);
             let is_full_name = is_person && plausible::full_name(value);
@@ -183,7 +178,7 @@ impl<'d> Evidence<'d> {
             start += piece.len();
             let name = plausible::leading_name(&text[range.clone()]);
             if plausible::full_name(name) {
-                let person = &self.detector.builtin.person;
+                let person = &self.detector.rules.builtin.person;
                 let hit = Hit::new(range.start, range.start + name.len(), person, ODD, Basis::Surroundings);
                 self.scratch.push(hit.by(rule_names::KEY));
             }

@@ -334,7 +334,7 @@ impl<'d> Evidence<'d> {
             scope.has_plain_name = names::is_plain(member.name());
             return;
         }
-        if self.detector.tenant.is_some() && !outer.is_text {
+        if self.detector.rules.tenant.is_some() && !outer.is_text {
             scope.listed = self.listed_keys(outer);
         }
         self.name(scope, outer, *member);
@@ -348,9 +348,9 @@ impl<'d> Evidence<'d> {
         scope.map = outer.map.below();
         let map = match member.shape {
             _ if scope.source != Source::Name => None,
-            Shape::Scalar if scope.has_levels => Map::of_variable(&self.detector.keys, member.name()),
+            Shape::Scalar if scope.has_levels => Map::of_variable(&self.detector.rules.keys, member.name()),
             Shape::Scalar => None,
-            _ => Map::of(&self.detector.keys, scope.key, member.name()),
+            _ => Map::of(&self.detector.rules.keys, scope.key, member.name()),
         };
         if let Some(map) = map {
             scope.map.enter(map);
@@ -405,15 +405,15 @@ impl<'d> Evidence<'d> {
     fn apply_name(&self, scope: &mut Scope<'d>, outer: &Scope<'d>, member: Member<'_>, name: &Name<'d>) {
         scope.key = name.key;
         if is_part_of_birth_date(outer.key, member.name()) {
-            scope.key = self.detector.keys.read(b"birth_year");
+            scope.key = self.detector.rules.keys.read(b"birth_year");
         } else if is_part_of_address(outer.key, member.name()) {
-            scope.key = self.detector.keys.read(b"apartment");
+            scope.key = self.detector.rules.keys.read(b"apartment");
         } else if outer.key.role == Role::Person && member.shape == Shape::Record && is_party(member.name()) {
             scope.key = outer.key;
         } else if outer.key.role == Role::Signer && member.name().eq_ignore_ascii_case("key") {
-            scope.key = self.detector.keys.read(b"jwt_key");
+            scope.key = self.detector.rules.keys.read(b"jwt_key");
         } else if let Some(stem) = outer.key.stem
-            && let Some(joined) = self.detector.keys.read_below(stem, member.name())
+            && let Some(joined) = self.detector.rules.keys.read_below(stem, member.name())
         {
             scope.key = Key { is_third_party: outer.key.is_third_party, ..joined };
         }
@@ -433,7 +433,8 @@ impl<'d> Evidence<'d> {
     /// Returns whether a pair's label says more than the key of its value. A query's own column says more than a weak label.
     fn overrules(&self, label: Key<'d>, own: Key<'d>, member: Member<'_>) -> bool {
         let is_weak = label.rules.is_empty() || label.role == Role::Person;
-        !own.is_field() || (label.is_field() && !(is_weak && self.detector.keys.is_alias(member.name())))
+        !own.is_field()
+            || (label.is_field() && !(is_weak && self.detector.rules.keys.is_alias(member.name())))
     }
 
     /// Gives a member the key that other members say.

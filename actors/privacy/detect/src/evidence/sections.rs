@@ -3,12 +3,10 @@
 use std::{collections::BTreeSet, ops::Range};
 
 use aesp_decode::json::Leaf;
+use aesp_scan::Hit;
 use aesp_values::entries::{self, Entry, MAX_BLOCK_BYTES};
 
-use crate::{
-    hit::Hit,
-    parts::{Part, Relation},
-};
+use crate::parts::{Part, Relation};
 
 /// The lines about one person. Offsets are the input's.
 pub(super) struct Section {

@@ -16,6 +16,7 @@ use aesp_decode::{
     replay::replay,
 };
 use aesp_records::{Escapes, Event, Form, Vocabulary, has_identifier};
+use aesp_scan::{Basis, Hit, Scan, is_local_part, tenant};
 use aesp_values::entries::item_end;
 
 use super::{
@@ -31,13 +32,9 @@ use super::{
 };
 use crate::{
     Error,
-    addresses::is_local_part,
-    hit::{Basis, Hit},
     labels::Labels,
     parts::{Part, Relation},
     schema::Declared,
-    tenant,
-    text::Scan,
     value_spelling::pluses_as_spaces,
 };
 
@@ -187,7 +184,7 @@ impl<'d> Evidence<'d> {
             return Ok(());
         }
         self.drop_diff_marks(string.text)?;
-        let vocabulary = KnownKeys::new(&self.detector.keys, string.text, !self.scratch.is_empty());
+        let vocabulary = KnownKeys::new(&self.detector.rules.keys, string.text, !self.scratch.is_empty());
         let plain = Folded::for_readers(string.text);
         let records =
             aesp_records::read(plain.as_ref().map_or(string.text, |plain| &plain.text), &vocabulary);
@@ -319,7 +316,7 @@ impl<'d> Evidence<'d> {
         };
         let name = Self::key_text(&self.labels, scope, value);
         if !name.is_empty() && value.text.contains(['"', '\'']) {
-            let relation = Relation::of(&self.detector.keys, scope.key, name, is_list);
+            let relation = Relation::of(&self.detector.rules.keys, scope.key, name, is_list);
             let span = value.in_input(0)..value.in_input(value.text.len());
             self.parts.push(Part::cell(span, relation, !is_list));
         }
@@ -328,7 +325,7 @@ impl<'d> Evidence<'d> {
     /// Returns what the forms give in a value that stands alone, less the lookalikes that its key disproves.
     pub(super) fn forms(&self, key: Key<'d>, value: &str) -> Result<Vec<Hit<'d>>, Error> {
         let mut hits = Vec::new();
-        Scan::new(self.detector, value, &mut hits).run(
+        Scan::new(&self.detector.rules, value, &mut hits).run(
             Key { role: key.role, ..Key::default() },
             "",
             &self.budget,
@@ -347,7 +344,7 @@ impl<'d> Evidence<'d> {
         if !is_outermost || value.form() != Form::Data || !value.written.is_some_and(is_escaped) {
             return Ok(());
         }
-        let vocabulary = KnownKeys::new(&self.detector.keys, value.text, false);
+        let vocabulary = KnownKeys::new(&self.detector.rules.keys, value.text, false);
         self.judge_events(scope, aesp_records::read(value.text, &vocabulary).events(), value)
     }
 

@@ -6,6 +6,7 @@ use std::ops::Range;
 
 use aesp_data_types::rule::is_among;
 use aesp_decode::json::Leaf;
+use aesp_scan::{Basis, Hit, rule_names};
 use aesp_values::{entries, everyday, given_names, mailbox::Mailbox, margins, named_lines};
 
 use super::{
@@ -13,11 +14,7 @@ use super::{
     sections::{self, Section},
     unlisted,
 };
-use crate::{
-    hit::{Basis, Hit},
-    parts::Part,
-    rule_names,
-};
+use crate::parts::Part;
 
 /// How far above an identifier its heading begins at most.
 const MAX_DISTANCE_BYTES: usize = 512;
@@ -114,7 +111,7 @@ impl<'d> Evidence<'d> {
                 has_record: false,
             });
             heads.push(name.start..first_label);
-            let person = &self.detector.builtin.person;
+            let person = &self.detector.rules.builtin.person;
             let hit = Hit::new(name.start, name.end, person, unlisted::CONFIDENCE, Basis::Surroundings);
             self.keep(
                 self.leaves,

@@ -3,9 +3,8 @@
 use std::ops::RangeInclusive;
 
 use aesp_decode::json::Leaf;
+use aesp_scan::{Basis, Hit};
 use aesp_values::translations::{MIN_BYTES, is_catalogue, is_label};
-
-use crate::hit::{Basis, Hit};
 
 #[derive(Default)]
 pub(super) struct Translations {

@@ -2,6 +2,7 @@
 
 use aesp_data_types::keys::Role;
 use aesp_decode::json::Leaf;
+use aesp_scan::{Basis, Hit, rule_names};
 use aesp_values::{places, plausible};
 
 use super::{
@@ -9,10 +10,6 @@ use super::{
     doubts::Kind,
     scope::{NAMES_PERSON, PERSON_TYPE, Scope},
     unlisted::CONFIDENCE,
-};
-use crate::{
-    hit::{Basis, Hit},
-    rule_names,
 };
 
 /// Returns whether a member is among those of [`shown_by`].
@@ -43,8 +40,13 @@ impl<'d> Evidence<'d> {
         if !self.scratch.is_empty() || scope.key.is_field() || !plausible::full_name(leaf.text) {
             return;
         }
-        let hit =
-            Hit::new(0, leaf.text.len(), &self.detector.builtin.person, CONFIDENCE, Basis::Surroundings);
+        let hit = Hit::new(
+            0,
+            leaf.text.len(),
+            &self.detector.rules.builtin.person,
+            CONFIDENCE,
+            Basis::Surroundings,
+        );
         let is_of_person = scope.parent.role == Role::Person && scope.parent.is_name();
         if is_of_person && !places::names_place(leaf.text) {
             self.scratch.push(hit.by(rule_names::PARENT));

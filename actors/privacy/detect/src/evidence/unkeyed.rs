@@ -5,14 +5,11 @@ use std::ops::Range;
 use aesp_data_types::keys::Key;
 use aesp_decode::{folding::Folded, json::Leaf, mime};
 use aesp_records::{Event, Form};
+use aesp_scan::{BY_KEY, Basis, Hit, rule_names};
 use aesp_values::{diffs, ldif, named_lines, passwords, postal, settings, speakers};
 
 use super::{Evidence, addressees, headless};
-use crate::{
-    Error,
-    hit::{BY_KEY, Basis, Hit},
-    rule_names,
-};
+use crate::Error;
 
 /// The confidence of a name that only its line's place gives away.
 const BY_PLACE: f32 = 0.3;

@@ -9,6 +9,7 @@ use aesp_data_types::{
 };
 use aesp_decode::{classes::Classes, decorations, json::Leaf, words::without_zero_fraction};
 use aesp_records::Form;
+use aesp_scan::{Basis, Hit, Scan, linked_address, resolve, rule_names};
 use aesp_values::{
     captions, everyday, given_names, mailbox,
     masks::is_masked,
@@ -23,15 +24,7 @@ use super::{
     scope::{ADDRESS, BORN, COUNTED, IN_DEPARTMENT, IN_SHOP, NAMED, NAMES_PERSON, PERSONAL, SUPPLIED, Scope},
     unlisted::{self, Candidate},
 };
-use crate::{
-    Error, Place,
-    addresses::linked_address,
-    hit::{Basis, Hit, resolve},
-    labels::Labels,
-    rule_names,
-    schema::Declared,
-    text::Scan,
-};
+use crate::{Error, Place, labels::Labels, schema::Declared};
 
 /// The confidence of a value that only its column gives away.
 pub(super) const ODD: f32 = 0.5;
@@ -45,7 +38,7 @@ impl<'d> Evidence<'d> {
     pub(super) fn json_value(&mut self, scope: &mut Scope<'d>, leaf: &Leaf<'_>) -> Result<(), Error> {
         let text = leaf.text;
         if matches!(scope.declared, Declared::Harmless) {
-            let mut scan = Scan::new(self.detector, text, &mut self.scratch);
+            let mut scan = Scan::new(&self.detector.rules, text, &mut self.scratch);
             memchr::memchr2_iter(b'<', b'[', text.as_bytes()).for_each(|at| _ = scan.shield(at));
             return self.keep_all(leaf);
         }
@@ -53,7 +46,7 @@ impl<'d> Evidence<'d> {
         let is_in_field = scope.map.is_some() || scope.enclosing.is_some();
         let is_harmless = !key.is_field() && !is_in_field && matches!(scope.declared, Declared::Nothing);
         let is_code = || details::is_security_code(leaf.name(), text, scope.parent);
-        if leaf.place == Place::Number && is_harmless && self.detector.tenant.is_none() && !is_code() {
+        if leaf.place == Place::Number && is_harmless && self.detector.rules.tenant.is_none() && !is_code() {
             return Ok(());
         }
         if leaf.place == Place::Number {
@@ -65,7 +58,7 @@ impl<'d> Evidence<'d> {
         } else {
             let name = Self::key_text(&self.labels, scope, leaf);
             let classes = Classes::of_value(text.as_bytes());
-            let mut scan = Scan::new(self.detector, text, &mut self.scratch);
+            let mut scan = Scan::new(&self.detector.rules, text, &mut self.scratch);
             scan.run_classified(classes, key, name, &self.budget)?;
             let displaced = scan.displaced;
             self.keep_displaced(leaf, key, displaced);
@@ -101,9 +94,9 @@ impl<'d> Evidence<'d> {
         key: Key<'d>,
         leaf: &Leaf<'_>,
     ) -> Result<(), Error> {
-        Scan::new(self.detector, leaf.text, &mut self.scratch).field(key.rules, 0, leaf.text.len());
+        Scan::new(&self.detector.rules, leaf.text, &mut self.scratch).field(key.rules, 0, leaf.text.len());
         self.credit_key(scope, key);
-        let Some(tenant) = &self.detector.tenant else { return Ok(()) };
+        let Some(tenant) = &self.detector.rules.tenant else { return Ok(()) };
         tenant.find(leaf.text, Self::key_text(&self.labels, scope, leaf), &self.budget, &mut self.scratch)
     }
 
@@ -220,7 +213,8 @@ impl<'d> Evidence<'d> {
     }
 
     fn untyped_number(&mut self, scope: &Scope<'d>, leaf: &Leaf<'_>) {
-        let untyped = Hit::new(0, leaf.text.len(), &self.detector.builtin.token, ODD, Basis::Surroundings);
+        let untyped =
+            Hit::new(0, leaf.text.len(), &self.detector.rules.builtin.token, ODD, Basis::Surroundings);
         self.doubt(scope, untyped, Kind::Number, leaf);
     }
 
@@ -280,7 +274,7 @@ impl<'d> Evidence<'d> {
             let kind = if settled.is_some() { Kind::Unusual } else { Kind::Name };
             return self.doubt_whole(scope, rule, kind, leaf);
         }
-        Scan::new(self.detector, leaf.text, &mut self.scratch).value(
+        Scan::new(&self.detector.rules, leaf.text, &mut self.scratch).value(
             rule,
             0,
             leaf.text.len(),
@@ -342,7 +336,7 @@ impl<'d> Evidence<'d> {
     /// Notes a value that may be a person's name, though its key has no type.
     fn unlisted(&mut self, scope: &Scope<'d>, leaf: &Leaf<'_>) {
         if scope.holds_names && scope.attribute == 0 && plausible::full_name(leaf.text) {
-            let person = &self.detector.builtin.person;
+            let person = &self.detector.rules.builtin.person;
             let hit = Hit::new(0, leaf.text.len(), person, unlisted::CONFIDENCE, Basis::Surroundings);
             return self.doubt(scope, hit, Kind::FullName, leaf);
         }
@@ -355,19 +349,19 @@ impl<'d> Evidence<'d> {
             && plausible::full_name(leaf.text)
             && !places::names_place(leaf.text)
         {
-            let person = &self.detector.builtin.person;
+            let person = &self.detector.rules.builtin.person;
             let hit = Hit::new(0, leaf.text.len(), person, unlisted::CONFIDENCE, Basis::Surroundings);
             return self.doubt(scope, hit, Kind::Title, leaf);
         }
         let value = if leaf.form() == Form::Data { unlisted::without_remark(leaf.text) } else { leaf.text };
-        let Some(mut candidate) = Candidate::of(&self.detector.keys, name, value) else { return };
+        let Some(mut candidate) = Candidate::of(&self.detector.rules.keys, name, value) else { return };
         // Programs give names to all kinds of things.
         candidate.is_asked_for &= leaf.form() != Form::Literal;
         // Any word of a sentence may stand before a colon.
         if leaf.form() == Form::Prose && !candidate.is_asked_for && !candidate.is_confirmed {
             return;
         }
-        let person = &self.detector.builtin.person;
+        let person = &self.detector.rules.builtin.person;
         let hit = Hit::new(0, value.len(), person, unlisted::CONFIDENCE, Basis::Surroundings);
         self.doubt(scope, hit, Kind::Unlisted(candidate), leaf);
     }

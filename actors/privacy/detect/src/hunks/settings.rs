@@ -3,6 +3,7 @@
 use std::{ops::Range, sync::Arc};
 
 use aesp_data_types::keys::Keys;
+use aesp_scan::{BY_KEY, Basis, Hit, rule_names};
 use aesp_values::{
     diffs,
     masks::is_masked,
@@ -10,11 +11,6 @@ use aesp_values::{
     settings::{self, Setting},
 };
 use ahash::AHashMap;
-
-use crate::{
-    hit::{BY_KEY, Basis, Hit},
-    rule_names,
-};
 
 /// So many hidden values show the type of their neighbours, if they are at least half of all.
 const ENOUGH_HIDDEN: usize = 2;

@@ -85,7 +85,7 @@ impl Signs {
     fn note_key(&mut self, detector: &Detector, uses: Uses, name: &str, text: &str) {
         // Types recur as the names of members do, and are nobody's data.
         let is_kept = name == "type" && names::is_plain(text);
-        let key = if is_kept { names::key_of(detector, text) } else { key_of(&detector.keys, text) };
+        let key = if is_kept { names::key_of(detector, text) } else { key_of(&detector.rules.keys, text) };
         if name.is_empty() {
             self.has_listed_key =
                 records::may_label(uses, key) || aesp_records::password_option(text).is_some();

@@ -3,10 +3,11 @@
 use std::ops::Range;
 
 use aesp_fingerprint::next_part;
+use aesp_scan::Budget;
 use aesp_values::{everyday, file_names::is_in_file_name, given_names::is_also_word, names};
 
 use super::{PERSON, Remembered};
-use crate::{Error, error::Budget};
+use crate::Error;
 
 /// How much of a word beside a sign is read.
 const WORD_BYTES: usize = 24;

@@ -5,6 +5,7 @@
 use std::{ops::Range, sync::Arc};
 
 use aesp_records::{HeadlessTable, table_around};
+use aesp_scan::{Basis, Hit, rule_names};
 use aesp_values::{
     everyday::{is_distinctive, is_stand_in},
     lists,
@@ -13,12 +14,7 @@ use aesp_values::{
 };
 
 use super::{CONFIDENCE, Index, PERSON, Remembered, parts};
-use crate::{
-    DataType, Detector, Finding, Fingerprint,
-    addressed::is_address_word,
-    hit::{Basis, Hit},
-    rule_names,
-};
+use crate::{DataType, Detector, Finding, Fingerprint, addressed::is_address_word};
 
 /// Precedes a cell in its fingerprint, so that no other search finds it. Stored fingerprints depend on it.
 const MARK: &str = "aespcell ";
@@ -195,7 +191,7 @@ impl Remembered {
         let with_type = |item: Range<usize>| Some((self.type_of_cell(detector, &text[item.clone()])?, item));
         let hidden = Vec::from_iter(items.into_iter().filter_map(with_type));
         let mut found = Vec::new();
-        for data_type in [&detector.builtin.person, &detector.builtin.location] {
+        for data_type in [&detector.rules.builtin.person, &detector.rules.builtin.location] {
             let members = hidden.iter().filter(|(own, _)| *own == data_type).map(|(_, item)| item.clone());
             let items = lists::in_runs(text, &Vec::from_iter(members));
             found.extend(
@@ -232,7 +228,7 @@ impl Remembered {
         rows: &[Vec<Range<usize>>],
         found: &mut Vec<Hit<'d>>,
     ) {
-        let person = &detector.builtin.person;
+        let person = &detector.rules.builtin.person;
         let is_name = |cell: &&Range<usize>| {
             let value = &text[(*cell).clone()];
             value.starts_with(char::is_uppercase)

@@ -6,11 +6,11 @@ use std::ops::Range;
 
 use aesp_data_types::rule::is_among;
 use aesp_records::{is_program, table_around};
+use aesp_scan::{Basis, Hit};
 use aesp_values::{everyday::is_everyday, key_words::words, plausible};
 use ahash::AHashSet;
 
 use super::{DATE_OF_BIRTH, PERSON};
-use crate::hit::{Basis, Hit};
 
 /// Headings that say what a column has, and that no query gives to a column of people.
 #[rustfmt::skip]

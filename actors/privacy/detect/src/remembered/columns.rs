@@ -3,6 +3,7 @@
 use std::sync::Arc;
 
 use aesp_records::RowShape;
+use aesp_scan::Hit;
 use aesp_values::{lists, masks::is_masked, plausible};
 use ahash::AHashSet;
 
@@ -11,7 +12,7 @@ use super::{
     cells::{BY_HEADING, cell_hit},
     lines,
 };
-use crate::{DataType, Detector, hit::Hit};
+use crate::{DataType, Detector};
 
 /// How many of a row's numbers are tried in another grouping.
 const MAX_REGROUPED: usize = 8;
@@ -118,7 +119,8 @@ impl Remembered {
 /// Returns whether a line has a row's headings. One of a narrow table has no shape.
 fn is_header(detector: &Detector, line: &str, row: &RowShape) -> bool {
     let mut headings = line.trim_ascii().split([',', ';', '\t', '|']);
-    let is_key = |heading: &str| !detector.keys.read(heading.trim_matches('"').as_bytes()).rules.is_empty();
+    let is_key =
+        |heading: &str| !detector.rules.keys.read(heading.trim_matches('"').as_bytes()).rules.is_empty();
     headings.clone().count() == row.cells.len()
         && !line.contains('@')
         && !plausible::has_digit(line)

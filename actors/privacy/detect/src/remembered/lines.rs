@@ -2,14 +2,13 @@
 
 use std::ops::Range;
 
+use aesp_scan::{Basis, Hit};
+
 use super::{
     CONFIDENCE, Remembered,
     cells::{cell_hit, overlaps},
 };
-use crate::{
-    Detector,
-    hit::{Basis, Hit},
-};
+use crate::Detector;
 
 const MAX_LINE_BYTES: usize = 160;
 const MAX_CELLS: usize = 8;

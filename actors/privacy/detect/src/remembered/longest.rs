@@ -3,9 +3,10 @@
 use std::{borrow::Cow, ops::Range};
 
 use aesp_fingerprint::{next_part, plain_part};
+use aesp_scan::Budget;
 
 use super::{Index, PERSON, Remembered, Value, unescaped};
-use crate::{Error, cell_borders::is_in_border, error::Budget};
+use crate::{Error, cell_borders::is_in_border};
 
 /// What a hash costs, besides its bytes.
 const STEP_UNITS: usize = 2;

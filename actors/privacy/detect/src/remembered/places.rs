@@ -2,8 +2,10 @@
 
 use std::ops::Range;
 
+use aesp_scan::Hit;
+
 use super::{PERSON, Remembered, cells::cell_hit};
-use crate::{Detector, hit::Hit};
+use crate::Detector;
 
 /// How far after its street an address ends at most.
 const MAX_BYTES: usize = 96;
@@ -20,7 +22,7 @@ impl Remembered {
         text: &str,
         hits: &[Hit<'d>],
     ) -> Vec<Hit<'d>> {
-        let location = &detector.builtin.location;
+        let location = &detector.rules.builtin.location;
         let is_place =
             |span: &Range<usize>| self.type_of_cell(detector, &text[span.clone()]) == Some(location);
         let mut found = Vec::new();

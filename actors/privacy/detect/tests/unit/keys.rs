@@ -79,14 +79,15 @@ fn keys_are_known_with_what_systems_add() {
 fn a_weak_key_with_a_prefix_counts_in_a_persons_record() {
     let detector = Detector::builtin();
     for key in ["u_city", "txtName", "ns:name", "npsp__City__c", "cn", "Nombre", "Имя", "Name 2"] {
-        let key = detector.keys.read(key.as_bytes());
+        let key = detector.rules.keys.read(key.as_bytes());
         assert!(key.weak.is_some() && key.rules.is_empty());
     }
 }
 
 #[test]
 fn a_key_says_whether_it_names_a_third_party() {
-    let names_third_party = |key: &str| Detector::builtin().keys.read(key.as_bytes()).names_third_party();
+    let names_third_party =
+        |key: &str| Detector::builtin().rules.keys.read(key.as_bytes()).names_third_party();
     for key in list(
         "owner|createdBy|owner_email|manager_work_phone|EmergencyContactName|next_of_kin|Phone of manager|Manager's Name|担当者氏名",
     ) {

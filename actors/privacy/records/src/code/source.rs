@@ -16,6 +16,7 @@ use aesp_record_model::{
     Container, Escapes, Form, Input, Records, Value,
     bytes::{after_spaces, line_end},
 };
+use aesp_tables::ComposedString;
 
 use self::{
     clause::Clause,
@@ -28,7 +29,7 @@ use super::{
     tokens::{Kind, Token, Tokens},
     unpacking::Targets,
 };
-use crate::{option_key, tables::ComposedString};
+use crate::option_key;
 
 /// A longer string is no key.
 const MAX_KEY_BYTES: usize = 64;

@@ -1,6 +1,6 @@
 //! Reads a line that is one key and its value.
 
-use aesp_record_model::{Input, Value, is_generated};
+use aesp_record_model::{Input, Value, is_generated, words::is_symbol};
 
 use super::{
     expressions,
@@ -51,8 +51,7 @@ pub(super) fn head<'t>(statement: Input<'t, '_>) -> Option<Head<'t>> {
     let end = statement.start + markup::after(text, statement.start, HEAD_BYTES).len();
     let head = inline::find_head(statement.part(statement.start..end), None)?;
     let lead = &text[statement.start..head.start];
-    let is_markup =
-        |sign| markup::is_symbol(sign) || matches!(sign, ' ' | '*' | '_' | '"' | '\'' | '`' | '[' | '$');
+    let is_markup = |sign| is_symbol(sign) || matches!(sign, ' ' | '*' | '_' | '"' | '\'' | '`' | '[' | '$');
     let is_first =
         (lead == ":" && head.sign == Sign::Colon) || markup::trim_end_styles(lead).chars().all(is_markup);
     // In `"key=value" more`, the pair is inside a string.

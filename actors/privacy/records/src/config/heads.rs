@@ -3,12 +3,11 @@
 use std::{borrow::Cow, ops::Range};
 
 use aesp_record_model::{
-    Input, is_generated,
-    words::{ends_with_binding, is_among, is_particle},
+    Input, escaped_letters, is_generated,
+    words::{ends_with_binding, is_among, is_particle, is_symbol},
 };
 
 use super::{markup, signs::WIDE_COLON_END};
-use crate::escaped_letters;
 
 /// How far before its sign a key begins at most, with its padding.
 const KEY_BYTES: usize = 112;
@@ -248,7 +247,7 @@ fn is_other_colon(before: &str, key: &str, sign: Sign, value: &str) -> bool {
 }
 
 fn is_letter(sign: char) -> bool {
-    sign.is_ascii_alphanumeric() || !(sign.is_ascii() || markup::is_symbol(sign))
+    sign.is_ascii_alphanumeric() || !(sign.is_ascii() || is_symbol(sign))
 }
 
 /// Returns the key that ends a text. `is_in_brackets` says that a `]` follows it.

@@ -2,7 +2,7 @@
 
 use std::ops::Range;
 
-use aesp_record_model::{Container, Input, Records, Value};
+use aesp_record_model::{Container, Input, Records, Value, words::is_symbol};
 
 use super::{
     commands,
@@ -165,7 +165,7 @@ fn with_key<'t>(input: Input<'t, '_>, head: Head<'t>, open: Option<&Head<'t>>) -
         return last_word;
     }
     let is_set_off = before.ends_with(['"', '\'', '*', '[', '\t'])
-        || before.ends_with(markup::is_symbol)
+        || before.ends_with(is_symbol)
         || before.ends_with([';', '|'])
         || (!is_tight && (before.ends_with("  ") || before.trim_end().ends_with([';', '|'])));
     if is_set_off || (open.is_none() && !is_tight) {
@@ -191,7 +191,7 @@ fn ends_value(input: Input<'_, '_>, open: &Head<'_>, head: &Head<'_>) -> bool {
         let is_empty = open.sign == Sign::TightEquals && input.text[..input.start].ends_with(' ');
         return is_empty || (head.sign == Sign::Colon && open.sign == Sign::Colon);
     }
-    let is_delimiter = |sign| matches!(sign, ' ' | '\t' | ',' | ';' | '|' | '&') || markup::is_symbol(sign);
+    let is_delimiter = |sign| matches!(sign, ' ' | '\t' | ',' | ';' | '|' | '&') || is_symbol(sign);
     before.ends_with(is_delimiter)
         || ["\\n", "\\r", "\\t", "<br>", "<br/>", "<br />"].iter().any(|escape| before.ends_with(escape))
 }

@@ -23,15 +23,6 @@ pub(super) fn is_space(sign: char) -> bool {
     matches!(sign, ' ' | '\t' | '\u{a0}' | '\u{202f}' | '\u{3000}')
 }
 
-/// Returns whether a character is beyond ASCII, and is punctuation, a space or a symbol.
-pub(crate) fn is_symbol(sign: char) -> bool {
-    matches!(
-        sign,
-        '\u{80}'..='\u{bf}' | '\u{2000}'..='\u{2bff}' | '\u{3000}'..='\u{3004}' | '\u{3008}'..='\u{303f}'
-            | '\u{fe00}'..='\u{fe6f}' | '\u{feff}'..='\u{ff20}' | '\u{ff5c}' | '\u{1f000}'..='\u{1faff}'
-    )
-}
-
 fn is_style_parameter(sign: char) -> bool {
     sign.is_ascii_digit() || sign == ';'
 }

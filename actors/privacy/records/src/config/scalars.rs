@@ -4,7 +4,7 @@ use std::ops::{ControlFlow::Break, Range};
 
 use aesp_record_model::{
     Escapes, Form, Input, Value,
-    words::{is_particle, raised_suffix},
+    words::{is_particle, is_symbol, raised_suffix},
 };
 
 use super::{
@@ -184,7 +184,7 @@ fn ends_ordinal(value: &str, at: usize) -> bool {
 fn trim_separators(value: &str) -> &str {
     let is_separator = |sign| {
         matches!(sign, ',' | ';' | '|' | '&' | '\\' | ' ')
-            || (markup::is_symbol(sign) && !matches!(sign, '\u{a1}'..='\u{b6}' | '€'))
+            || (is_symbol(sign) && !matches!(sign, '\u{a1}'..='\u{b6}' | '€'))
     };
     let value = value.trim_end_matches(is_separator);
     value.strip_suffix(" -").or(value.strip_suffix(" /")).unwrap_or(value)

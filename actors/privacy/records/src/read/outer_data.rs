@@ -4,7 +4,7 @@
 
 use aesp_record_model::{Input, words::begins_with};
 
-use crate::{code::Syntax, tables};
+use crate::code::Syntax;
 
 const BLOCK_INDICATORS: [&str; 5] = [" |", " |-", " |+", " >", " >-"];
 /// With blank ones.
@@ -16,7 +16,7 @@ pub(super) fn end(input: Input<'_, '_>) -> Option<usize> {
     if input.text[input.start..].trim_start_matches('\u{feff}').starts_with("<?xml ") {
         return Some(input.text.len());
     }
-    tables::leading_table_end(input)
+    aesp_tables::leading_table_end(input)
         .or_else(|| html_table_end(input))
         .or_else(|| fenced_cell_end(input))
         .or_else(|| yaml_end(input))
@@ -37,8 +37,8 @@ fn titled_table_end(input: Input<'_, '_>) -> Option<usize> {
         let header = text[start..].lines().next()?;
         let end = header
             .contains([',', ';', '\t'])
-            .then(|| tables::leading_table_end(Input { start, ..input }))??;
-        text[start..end].lines().any(tables::has_odd_quotes).then_some(end)
+            .then(|| aesp_tables::leading_table_end(Input { start, ..input }))??;
+        text[start..end].lines().any(aesp_tables::has_odd_quotes).then_some(end)
     })
 }
 

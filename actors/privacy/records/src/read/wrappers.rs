@@ -5,7 +5,7 @@
 use aesp_record_model::{Input, Records, Vocabulary, words::begins_with};
 
 use super::{excerpt::Excerpt, sections::Margin};
-use crate::{code, tables};
+use crate::code;
 
 const MAX_PREFIX_BYTES: usize = 200;
 /// How many headings are looked up.
@@ -65,7 +65,7 @@ fn read_prefixed<'t>(input: Input<'t, '_>, records: &mut Records<'t>) {
 
 fn read_formats<'t>(input: Input<'t, '_>, records: &mut Records<'t>) {
     aesp_documents::read(input, records);
-    tables::read(input, records);
+    aesp_tables::read(input, records);
 }
 
 /// Returns the length of a comment's mark, of Compose's `db-1  | `, of kubectl's `[pod/db-0] `, or of the time that `docker logs -t` and CI logs print.

@@ -1,15 +1,13 @@
 //! Why a value is in doubt, and which records settle that.
 
 use aesp_records::Form;
+use aesp_scan::Hit;
 use aesp_values::{given_names, plausible};
 
-use crate::{
-    evidence::{
-        document_numbers::Needs,
-        scope::{ADDRESS, NAMES_PERSON, OF_ACCOUNT, PAIR, PERSONAL, THING},
-        unlisted::Candidate,
-    },
-    hit::Hit,
+use crate::evidence::{
+    document_numbers::Needs,
+    scope::{ADDRESS, NAMES_PERSON, OF_ACCOUNT, PAIR, PERSONAL, THING},
+    unlisted::Candidate,
 };
 
 #[derive(Clone, Copy, PartialEq, Eq)]

@@ -2,10 +2,10 @@
 
 use std::ops::Range;
 
+use aesp_scan::Hit;
 use aesp_values::plausible;
 
 use super::{Cell, Table};
-use crate::hit::Hit;
 
 const MIN_IDENTIFIERS: usize = 2;
 /// As many as a local phone number has.

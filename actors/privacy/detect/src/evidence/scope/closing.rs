@@ -171,7 +171,7 @@ impl<'d> Evidence<'d> {
         let mut relation = if is_entry {
             Relation::None
         } else {
-            Relation::of(&self.detector.keys, scope.key, name, is_list)
+            Relation::of(&self.detector.rules.keys, scope.key, name, is_list)
         };
         if member.shape == Shape::Scalar && scope.position.is_none() && !is_list {
             let Some(of_value) = relation.of_value(name) else { return };

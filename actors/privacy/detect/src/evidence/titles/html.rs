@@ -3,10 +3,10 @@
 use std::ops::Range;
 
 use aesp_data_types::rule::is_among;
+use aesp_scan::Hit;
 use aesp_values::{given_names, places, plausible};
 
 use super::{MAX_DISTANCE_BYTES, SUBHEADINGS, Style, Title, is_form_heading};
-use crate::hit::Hit;
 
 const CONTAINER_ENDS: [&str; 5] = ["</div", "</li", "</section", "</article", "</td"];
 const TERM_ENDS: [&str; 2] = ["<dt", "</dl"];
