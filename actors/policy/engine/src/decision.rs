@@ -304,7 +304,10 @@ impl From<Denied> for aesp_proto::Error {
         let remedy = match denied.code {
             ErrorCode::PolicyEvaluationFailed => "ask an administrator of the tenant to check its policies",
             ErrorCode::MfaRequired => "authenticate as the policy requires and try again",
-            ErrorCode::TenantAccessDenied => "use a principal of the tenant concerned",
+            ErrorCode::TenantAccessDenied => {
+                "use a principal of the tenant concerned; an operator makes one with \
+                 `aesp account create NAME -t TENANT --role tenant-admin`"
+            }
             _ => "ask an administrator of the tenant for the permission, naming the decision id",
         };
         // Whoever records the refusal finds there what it rests on.

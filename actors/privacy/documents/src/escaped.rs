@@ -3,10 +3,7 @@
 
 use std::ops::Range;
 
-use aesp_record_model::{Container, Escapes, Form, Records, Value};
-
-/// The other readers know `&quot;`.
-const QUOTES: [&str; 6] = ["&#39;", "&#039;", "&#x27;", "&apos;", "&#34;", "&#x22;"];
+use aesp_record_model::{Container, Escapes, Form, QUOTE_REFERENCES, Records, Value};
 
 /// Adds a value for each text between two tags that has such signs.
 pub fn read(text: &str, records: &mut Records<'_>) {
@@ -30,7 +27,11 @@ pub fn read(text: &str, records: &mut Records<'_>) {
 
 /// Returns whether a text begins with an end tag, or with the quote that ends a key.
 fn hides_structure(text: &str) -> bool {
-    let after_quote = QUOTES.iter().find_map(|quote| text.strip_prefix(quote));
+    // The other readers know `&quot;`.
+    let after_quote = QUOTE_REFERENCES
+        .iter()
+        .filter(|quote| **quote != "&quot;")
+        .find_map(|quote| text.strip_prefix(quote));
     let follows_key = |rest: &str| [":", " :", "=&gt;", " =&gt;"].iter().any(|sign| rest.starts_with(sign));
     text.starts_with("&lt;/") || after_quote.is_some_and(follows_key)
 }

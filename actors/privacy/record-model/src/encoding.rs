@@ -32,3 +32,6 @@ pub enum SqlNotation {
     /// Hexadecimal escapes: `U&'Ren\00e9'`, `unistr('a\u000ab')`.
     CodePoints,
 }
+
+/// How markup writes quotes and apostrophes.
+pub const QUOTE_REFERENCES: [&str; 7] = ["&quot;", "&#34;", "&#x22;", "&apos;", "&#39;", "&#039;", "&#x27;"];

@@ -10,6 +10,6 @@ pub mod testing;
 pub mod titles;
 pub mod words;
 
-pub use encoding::{Encoding, SHELL_APOSTROPHES, SqlNotation, shell_apostrophe};
+pub use encoding::{Encoding, QUOTE_REFERENCES, SHELL_APOSTROPHES, SqlNotation, shell_apostrophe};
 pub use generated::is_generated;
 pub use model::{Container, Escapes, Event, Form, Input, Key, MAX_NESTING, Records, Value, Vocabulary};

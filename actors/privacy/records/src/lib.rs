@@ -28,7 +28,8 @@ mod sql_cases;
 mod statement_logs;
 
 pub use aesp_record_model::{
-    Container, Encoding, Escapes, Event, Form, Key, MAX_NESTING, Records, SqlNotation, Value, Vocabulary,
+    Container, Encoding, Escapes, Event, Form, Key, MAX_NESTING, QUOTE_REFERENCES, Records, SqlNotation,
+    Value, Vocabulary,
     headings::{SQL_TYPES, is_cast},
     is_generated, shell_apostrophe,
     titles::has_identifier,

@@ -2,6 +2,7 @@
 
 mod aligned;
 mod boxed;
+mod cell_lines;
 mod columns;
 mod delimited;
 mod dialect;
@@ -13,6 +14,7 @@ mod html_rows;
 mod keyed_row;
 mod latex;
 mod lines;
+mod list_table;
 mod paired;
 mod places;
 mod quoted_cells;
@@ -77,6 +79,7 @@ impl<'t> Candidate<'t, '_> {
         titled_border::read(self)
             .or_else(|| latex::read(self))
             .or_else(|| wiki::read(self))
+            .or_else(|| list_table::read(self))
             .or_else(|| aligned::has_only_gaps(self).then(|| aligned::read(self))?)
             .or_else(|| boxed::read(self))
             .or_else(|| delimited::read(self))
@@ -188,7 +191,10 @@ fn read_lines<'t>(
         if keyed_row::read(&candidate, records).is_some() {
             continue;
         }
-        let table = candidate.wide_table().or_else(|| candidate.bare_table());
+        let table = candidate
+            .wide_table()
+            .or_else(|| cell_lines::read(&candidate))
+            .or_else(|| candidate.bare_table());
         if let Some(mut table) = table {
             earlier = resumed::resume(&mut table, earlier, input.vocabulary);
             read_to = table.span().end;

@@ -5,8 +5,10 @@ mod word_counts;
 
 use std::borrow::Cow;
 
+use aesp_record_model::words::is_among;
+
 use self::word_counts::Column;
-pub(super) use self::word_counts::has_date_or_mail;
+pub(super) use self::word_counts::{Kind, has_date_or_mail};
 use super::{
     Candidate, shape,
     slice::Slice,
@@ -21,7 +23,7 @@ pub(super) fn read<'t>(candidate: &Candidate<'t, '_>) -> Option<Table<'t>> {
     if !may_be_header(line.text) || candidate.continues_code() {
         return None;
     }
-    let header = Row { span: line.span(), cells: words(line) };
+    let header = Row { span: line.span(), cells: headings(line) };
     if header.count_keys(candidate.vocabulary) < 2 {
         return None;
     }
@@ -42,11 +44,18 @@ pub(super) fn read<'t>(candidate: &Candidate<'t, '_>) -> Option<Table<'t>> {
 
 fn may_be_header(line: &str) -> bool {
     line.len() <= shape::MAX_HEADING_BYTES
-        && line.bytes().all(|byte| byte.is_ascii_alphanumeric() || matches!(byte, b' ' | b'_'))
+        && line.bytes().all(|byte| byte.is_ascii_alphanumeric() || matches!(byte, b' ' | b'_' | b'-'))
         && line.contains(' ')
         && line.split(' ').all(|word| word.starts_with(char::is_alphabetic) && !shape::is_keyword(word))
         && !line.split(' ').skip(1).any(shape::has_inner_digit)
-        && shape::is_plain_heading(line)
+        && (shape::is_plain_heading(line) || is_in_title_case(line))
+}
+
+/// A long line of other words is a sentence.
+fn is_in_title_case(line: &str) -> bool {
+    line.split(' ').all(|word| {
+        word.starts_with(char::is_uppercase) || matches!(word, "of" | "name" | "number" | "address" | "birth")
+    })
 }
 
 /// Splits a line at each space, so two spaces stand around a null.
@@ -58,6 +67,36 @@ fn words(line: Slice<'_>) -> Vec<Cell<'_>> {
         start += word.len() + 1;
     }
     cells
+}
+
+/// Splits a header at each space that lies in no heading.
+fn headings(line: Slice<'_>) -> Vec<Cell<'_>> {
+    // Where each heading begins with a capital, a word in lower case continues one.
+    let is_capitalised = line.text.split(' ').filter(|word| word.starts_with(char::is_uppercase)).count() > 1;
+    let mut cells = Vec::<Cell<'_>>::new();
+    let mut previous = "";
+    for word in words(line) {
+        let is_lower = is_capitalised && word.text().bytes().all(|byte| byte.is_ascii_lowercase());
+        match cells.last_mut() {
+            Some(last) if is_lower || continues_heading(previous, word.text()) => {
+                *last = Cell::plain(
+                    line.take(word.content.end() - line.start).skip(last.content.start - line.start),
+                );
+            }
+            _ => cells.push(word),
+        }
+        previous = word.text();
+    }
+    cells
+}
+
+/// Returns whether two capitalised words are one heading. Programs that print headings in lower case join their words.
+fn continues_heading(word: &str, next: &str) -> bool {
+    let has_number = is_among(&["number", "no"], next)
+        || (next == "ID" && is_among(&["customer", "employee", "patient", "member"], word));
+    let is_date = next == "Date" && is_among(&["birth", "start", "hire", "end"], word);
+    word.starts_with(char::is_uppercase) && (shape::is_compound_heading(word, next) || has_number || is_date)
+        || word == "of"
 }
 
 /// Returns the first row that has one word for each column.

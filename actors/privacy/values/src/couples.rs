@@ -53,7 +53,7 @@ pub fn is_path(value: &str) -> bool {
 /// For keys such as `owner`, whose value may as well be a role or a firm.
 pub fn full_name_or_couple(value: &str) -> bool {
     let has_full_name = |(one, other)| plausible::full_name(one) || plausible::full_name(other);
-    (plausible::full_name(value) && !everyday::is_business_phrase(value))
+    (plausible::full_name(value) && !everyday::is_ordinary_phrase(value))
         || names::is_chinese(value)
         || names::is_inverted_without_space(value)
         || (is_couple(value) && partners(value).is_some_and(has_full_name))

@@ -2,9 +2,14 @@
 
 use std::sync::LazyLock;
 
+use aesp_records::is_among;
 use ahash::AHashSet;
 
-use crate::{given_names::has_given_name, patterns::list, plausible};
+use crate::{
+    given_names::{has_given_name, is_also_word},
+    patterns::list,
+    plausible,
+};
 
 /// A shorter number is as likely an amount or an id.
 const MIN_DIGITS: usize = 6;
@@ -45,11 +50,34 @@ pub fn is_of_sentence(value: &str, word: &str) -> bool {
 /// Words in the names of teams, senders and reports, in headings, and of well-known vendors. Hardly anybody has one for a surname.
 const BUSINESS: &str = include_str!("business_words.txt");
 
-/// Returns whether all of several words are those of a team or a service: `Customer Success`.
-pub fn is_business_phrase(value: &str) -> bool {
-    value.contains(' ')
-        && value.split(' ').all(|word| is_business_word(word) || is_stand_in(word))
-        && !is_stand_in(value)
+/// Words that are frequent in software and its manuals, without given names and the 22,000 commonest surnames of the US Census of 1990.
+const COMMON: &str = include_str!("common_words.txt");
+/// They say nothing about the words beside them. Some are names in other languages.
+const SHORT_WORDS: [&str; 18] = [
+    "of", "to", "by", "for", "in", "on", "at", "and", "or", "no", "not", "new", "per", "off", "out", "id",
+    "my", "&",
+];
+
+/// Returns whether several words are those of a team, a label or a message, and no name: `Customer Success`, `Half Day`.
+pub fn is_ordinary_phrase(value: &str) -> bool {
+    let mut common = 0;
+    let mut names = 0;
+    for word in value.split(' ') {
+        if is_common_word(word) {
+            common += 1;
+        } else if is_everyday(word) && !is_also_word(word) {
+            names += 1;
+        } else if !is_stand_in(word) && !is_among(&SHORT_WORDS, word) {
+            return false;
+        }
+    }
+    value.contains(' ') && common >= names.max(1) && !is_stand_in(value)
+}
+
+/// Returns whether a word is a common one that hardly anybody has for a name.
+pub fn is_common_word(word: &str) -> bool {
+    static WORDS: LazyLock<AHashSet<&str>> = LazyLock::new(|| COMMON.split_ascii_whitespace().collect());
+    WORDS.contains(word.to_ascii_lowercase().as_str()) || is_business_word(word)
 }
 
 /// Returns whether one of several words is that of a team or a service: `Billing Worker`.

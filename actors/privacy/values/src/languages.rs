@@ -22,7 +22,7 @@ pub static TRANSLATIONS: &[(&str, &str)] = &[
         geboortedatum|data urodzenia|födelsedatum|fødselsdato|foedselsdato|syntymäaika|datum narození|dátum narodenia|születési dátum|\
         születési idő|data nașterii|ημερομηνία γέννησης|doğum tarihi|дата рождения|день рождения|дата народження|生年月日|誕生日|出生日期|\
         出生年月|生日|생년월일|생일"),
-    ("street", "Straße|Straße und Hausnummer|Straße Hausnummer|Anschrift|Adresszeile|Adresszusatz|Postfach|rue|boîte postale|\
+    ("street", "Straße|Straße und Hausnummer|Straße Hausnummer|Straße u Nr|Straße und Nr|Straße Nr|Straße u Hausnummer|Str Nr|Straße Hausnr|Anschrift|Adresszeile|Adresszusatz|Postfach|rue|boîte postale|\
         complément d'adresse|calle|calle y número|domicilio|apartado postal|rua|logradouro|morada|caixa postal|casella postale|straat|\
         straatnaam|postbus|ulica|gatuadress|gateadresse|katuosoite|lähiosoite|ulice|utca|strada|οδός|sokak|cadde|улица|вулиця|住所|番地|街道|\
         详细地址|住址"),

@@ -101,6 +101,7 @@ pub fn leading_person(line: &str) -> Option<&str> {
     let is_person = plausible::full_name(name)
         && !places::names_place(name)
         && !things::names_task(name)
+        && !everyday::is_ordinary_phrase(name)
         && after_greeting(name).is_none();
     is_person.then_some(name)
 }

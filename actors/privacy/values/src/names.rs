@@ -334,7 +334,7 @@ pub fn is_inverted_without_space(value: &str) -> bool {
     given.starts_with(char::is_uppercase)
         && !given.contains(',')
         && plausible::full_name(&spaced)
-        && !everyday::is_business_phrase(&spaced)
+        && !everyday::is_ordinary_phrase(&spaced)
         && is_sure()
 }
 

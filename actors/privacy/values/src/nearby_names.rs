@@ -65,7 +65,7 @@ pub fn name_before_detail(text: &str, detail: usize) -> Option<Range<usize>> {
     let name =
         names.iter().rfind(begins_with_given_name).or(if is_personal { names.first() } else { None })?;
     let value = &text[name.clone()];
-    (is_person(value) && !everyday::is_business_phrase(value)).then(|| name.clone())
+    (is_person(value) && !everyday::is_ordinary_phrase(value)).then(|| name.clone())
 }
 
 /// Returns the name after the words `name is`, if they follow `my`, `her last` or their like.
@@ -121,7 +121,7 @@ pub fn name_of_entry(text: &str, address: Range<usize>) -> Option<Range<usize>> 
     let is_name = is_person(name)
         && named_lines::leading_person(name) == Some(name)
         && !named_lines::has_stand_in(name);
-    (is_name && !everyday::is_business_phrase(name)).then_some(start..start + name.len())
+    (is_name && !everyday::is_ordinary_phrase(name)).then_some(start..start + name.len())
 }
 
 /// Returns the full names that an address spells, and one that is tied to it, if that has a common given name or a word of the address.

@@ -12,7 +12,7 @@ use aesp_decode::{
 use crate::{defaults, plausible};
 
 /// Parts of the programs' names, and of the options that make a program read a password.
-pub const SIGNS: [&str; 21] = [
+pub const SIGNS: [&str; 22] = [
     "passwd",
     "newusers",
     "kinit",
@@ -29,6 +29,7 @@ pub const SIGNS: [&str; 21] = [
     "lftp ",
     "secret set ",
     "config set ",
+    "configure set ",
     "> auth ",
     "identified with ",
     "set password for ",
@@ -379,6 +380,11 @@ fn operand<'t>(before: &str, name: &str, arguments: &[Word<'t>]) -> Option<Word<
             if matches!(key.text, "requirepass" | "masterauth") || key.text.ends_with(":_authToken") =>
         {
             Some(*password)
+        }
+        ("configure", [_, key, secret, ..])
+            if matches!(key.text, "aws_secret_access_key" | "aws_session_token") =>
+        {
+            Some(*secret)
         }
         ("net", [verb, others @ ..]) if verb.text == "use" => {
             let after_share = others.iter().skip_while(|word| !word.text.contains("\\\\")).skip(1);

@@ -38,5 +38,5 @@ pub fn names_place(value: &str) -> bool {
     lower.split_once(' ').is_some_and(|(first, _)| is_among(&FIRST_WORDS, first))
         || lower.split([' ', ',', '.', '-', '(', ')']).any(is_telling)
         || things::names_thing(value)
-        || everyday::is_business_phrase(value)
+        || everyday::is_ordinary_phrase(value)
 }

@@ -132,6 +132,18 @@ pub fn begins_with_house(value: &str) -> bool {
     value.starts_with(|first: char| first.is_ascii_digit()) && value.contains(' ') && has_house(value)
 }
 
+/// Returns whether capitalised words end with a number that may be a house's: `Am Anger 3a`.
+#[inline]
+pub fn ends_with_house(value: &str) -> bool {
+    let number = value.strip_suffix(|last: char| last.is_ascii_lowercase()).unwrap_or(value);
+    let street = number.trim_end_matches(|last: char| last.is_ascii_digit());
+    (1..=3).contains(&(number.len() - street.len()))
+        && street.ends_with(' ')
+        && street.starts_with(char::is_uppercase)
+        && value.len() <= MAX_BYTES
+        && !plausible::has_digit(street)
+}
+
 /// Returns whether a form's question asks for an address without that word: `Where should we send your prize?`
 #[inline]
 pub fn is_asked_for_by(question: &str) -> bool {

@@ -2,10 +2,11 @@
 
 use std::ops::Range;
 
+use aesp_records::QUOTE_REFERENCES;
+
 const MARKS: [[char; 2]; 7] =
     [['„', '“'], ['„', '”'], ['“', '”'], ['«', '»'], ['»', '«'], ['‘', '’'], ['「', '」']];
-const ESCAPED: [&str; 9] =
-    ["&quot;", "&#34;", "&#39;", "&#039;", "&#x27;", "&apos;", "%22", "\\u0022", "\\u0027"];
+const ESCAPED: [&str; 3] = ["%22", "\\u0022", "\\u0027"];
 /// They may be a part of a secret. SQL's `quote` adds the first.
 const PLAIN: [[char; 2]; 3] = [['\'', '\''], ['"', '"'], ['(', ')']];
 
@@ -22,7 +23,7 @@ pub fn inside(text: &str, is_secret: bool) -> Option<Range<usize>> {
 }
 
 fn inside_escaped(text: &str) -> Option<Range<usize>> {
-    ESCAPED.into_iter().find_map(|quote| {
+    QUOTE_REFERENCES.into_iter().chain(ESCAPED).find_map(|quote| {
         let value = text.strip_prefix(quote)?.strip_suffix(quote)?;
         (!value.contains(quote)).then_some(quote.len()..quote.len() + value.len())
     })

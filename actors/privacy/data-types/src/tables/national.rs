@@ -52,6 +52,9 @@ pub(super) static ROWS: &[Row] = &[
     id("FR_NIR", "a French social security number", r"[1-478] ?\d\d ?\d\d ?(?:\d\d|2[AB]) ?\d{3} ?\d{3} ?\d\d").check(checksums::fr_nir)
         .alone(0.85, r"[12] \d\d \d\d (?:\d\d|2[AB]) \d{3} \d{3} \d\d").named("nir|insee|sécurité sociale|securite sociale|sécu|secu")
         .examples(&["«2 95 10 99 126 111 93»", "NIR «295109912611193»", "2 95 10 99 126 111 94"]),
+    // Forms have its two check digits in a field of their own.
+    id("FR_NIR", "a French social security number", r"[1-478] ?\d\d ?\d\d ?(?:\d\d|2[AB]) ?\d{3} ?\d{3}").fields("nir|sécurité sociale|securite sociale|sécu|secu")
+        .examples(&["sécu: «2610429019123»"]),
     id("DE_TAX_ID", "a German tax id", r"[1-9]\d ?\d{3} ?\d{3} ?\d{3}").check(checksums::de_tax_id).named("steuer-id|st-id|steueridentifikationsnummer|idnr")
         .examples(&["Steuer-ID «36 574 261 809»", "Steuer-ID 36 574 261 808"]),
     id("NL_BSN", "a Dutch citizen service number", r"\d{4}\.?\d\d\.?\d{3}").check(checksums::nl_bsn).named("bsn|burgerservicenummer")

@@ -76,7 +76,7 @@ pub(super) static ROWS: &[Row] = &[
         .examples(&["MAIDEN: «Byron»", "sn: «Byron»", "sn: ABCDEF", "fname='notes'", "fname='Notes.txt'", "driver_name: sqlite"]),
     PERSON.check(couples::full_name_or_couple).fields(PERSONS).examples(&["Patient: «Ada Byron» came in", "To: «Ada Byron» <ada@example.org>", "author: ada", "owner: Example Corp"]),
     LOCATION.check(plausible::place).weak_fields("city|city nm|cty|cty nm|town|town nm|locality|suburb|village|hamlet|line1|line2|line3|line|house number|apartment|apt suite")
-        .fields("street|street address|street name|address line|address line one|address line two|address line three|addr line|address ln|addr ln|adr line|adr ln|address1|address2|address3|addr1|addr2|addr3|po box|post office box|\
+        .fields("street|street address|street name|address line|address line one|address line two|address line three|addr line|add line1|add line2|add line3|address ln|addr ln|adr line|adr ln|address1|address2|address3|addr1|addr2|addr3|po box|post office box|\
             home city|work city|business city|office city|other city|postal city|admin area2|ship city|bill city|cust city|place of birth|city of birth|town of birth|birthplace|birth location|stras|address full|extended address")
         .examples(&["street: «12 St. John Road, Flat 3»", "city: Paris"]),
     LOCATION.check(plausible::street).fields("address|addresses|addr|adr").examples(&["Address: «12 Mill Lane, Leeds»", "address: 0x7ffe12"]),
@@ -174,7 +174,7 @@ pub(super) static ROWS: &[Row] = &[
         .examples(&["VIN «1M8GDM9AXKP042788»", "VIN 1M8GDM9A1KP042788"]),
 
     row("MEDICAL_RECORD_NUMBER", "a medical record number", HEALTH).shape(ANY_NUMBER).check(is_long).context("mrn|medical record|patient id|patient number")
-        .fields("mrn|medical record|patient id|patient number|chart no|chart number|hospital no|hospital number|patient no")
+        .fields("mrn|mrn id|medical record|patient id|patient number|chart no|chart number|hospital no|hospital number|patient no")
         .examples(&["MRN «A-0048213»", "patient_id: 7"]),
     row("HEALTH_INSURANCE_ID", "a health insurance number", HEALTH).shape(ANY_NUMBER).check(is_long)
         .named("health insurance|health plan id|health plan number|insurance id|insurance member id|medicaid|medicaid id|health card|ehic|versichertennummer")

@@ -9,7 +9,7 @@ use aesp_decode::json::Leaf;
 use aesp_records::Form;
 use aesp_scan::tenant;
 use aesp_values::{
-    couples, given_names,
+    couples, everyday, given_names,
     names::{is_keyword_name, is_written_as_name},
     source_code,
 };
@@ -66,6 +66,7 @@ impl<'d> Evidence<'d> {
             Some(Form::Data) if leaf.text.ends_with("<br>") => false,
             Some(_) if key.is_name() && is_stand_in(name, leaf) => true,
             Some(Form::Data) if is_quoted(leaf) || (key.is_name() && is_keyword_name(leaf.text)) => false,
+            Some(Form::Literal) if key.is_name() && is_label(leaf.text) => true,
             // One word in lower case may be a surname, but under `fullname` it is a module.
             Some(Form::Literal)
                 if key.is_certain
@@ -121,6 +122,11 @@ fn is_make_target(key: &str, value: &Leaf<'_>) -> bool {
             .trim_start_matches(is_in_target)
             .strip_prefix("\n\t")
             .is_some_and(|recipe| recipe.starts_with(begins_command))
+}
+
+/// Returns whether a program's string is a label, a state or the name of a view.
+fn is_label(literal: &str) -> bool {
+    everyday::is_common_word(literal) || everyday::is_ordinary_phrase(literal)
 }
 
 fn is_column_name(value: &str) -> bool {

@@ -48,7 +48,7 @@ fn may_be_person(value: &str, is_in_group: bool) -> bool {
     } else {
         is_in_group && may_be_name(value) && plausible::name(value)
     };
-    has_form && !things::names_thing(value) && !everyday::is_business_phrase(value)
+    has_form && !things::names_thing(value) && !everyday::is_ordinary_phrase(value)
 }
 
 /// Returns what speaks for a name, if its record has no other name, and has an identifier or is in a group. Its column then decides.

@@ -50,6 +50,8 @@ pub(super) fn is_certain(hit: &Hit<'_>, value: &str, form: Form) -> bool {
         }
         // Under a key that a tenant lists, `none` says something, but only there.
         _ if !is_person && !plausible::present(value) => false,
+        // It may be a label that stands among names.
+        _ if is_person && everyday::is_ordinary_phrase(value) => false,
         // A month's name says nothing elsewhere.
         _ if data_type.name == "DATE_OF_BIRTH" && !plausible::has_digit(value) => false,
         // A weak key is a guess, unless the value confirms it.

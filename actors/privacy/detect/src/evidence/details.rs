@@ -113,7 +113,8 @@ impl<'d> Evidence<'d> {
         if !is_address(leaf.text) && !postal::is_distinct_postcode(leaf.text) {
             // It counts if half of its column has a street's usual form.
             let is_answer = is_asked_for && leaf.text.contains(' ') && plausible::present(leaf.text);
-            if leaf.form() == Form::Data && (is_answer || postal::begins_with_house(leaf.text)) {
+            let has_house = || postal::begins_with_house(leaf.text) || postal::ends_with_house(leaf.text);
+            if leaf.form() == Form::Data && (is_answer || has_house()) {
                 self.doubt(scope, whole(&builtin.location), Kind::Odd, leaf);
             }
             return false;

@@ -256,6 +256,11 @@ impl<'d> Doubts<'d> {
         }
     }
 
+    pub(super) fn count_phrase(&mut self, column: u64) {
+        self.orders.entry(column).or_default().phrases += 1;
+        self.is_address_new = false;
+    }
+
     pub(super) fn count_other_place(&mut self, column: u64) {
         self.columns.entry(column).or_default().other_places += 1;
     }

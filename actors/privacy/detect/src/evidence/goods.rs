@@ -33,6 +33,8 @@ pub(super) struct Orders {
     changes: usize,
     /// The names that have a common given name, or that their address spells.
     people: usize,
+    /// The further rows, whose words are no name.
+    pub(super) phrases: usize,
     /// Whether a row has a member such as `price`.
     pub(super) has_things: bool,
     /// The rows whose person has another name, in fields of her own.
@@ -110,11 +112,12 @@ impl Orders {
 
     /// Returns whether hardly any name reads as a person's, and the rows show that they are something else's.
     pub(super) fn are_goods(&self) -> bool {
-        let are_changing =
-            2 * self.changes > self.repeats && (self.has_things || self.changes >= MIN_CHANGES);
+        let are_changing = 2 * self.changes > self.repeats
+            && (self.has_things || self.changes + self.phrases >= MIN_CHANGES);
         let are_categories = 2 * self.single_words > self.rows
             && MIN_PEOPLE_PER_CATEGORY * self.different_words.len() <= self.surnames.len();
-        let are_beside_own_names = self.rows >= MIN_ROWS && 2 * self.beside_own_name > self.rows;
+        let are_beside_own_names =
+            self.rows + self.phrases >= MIN_ROWS && 2 * self.beside_own_name > self.rows;
         (self.has_supplier || are_changing || are_categories || are_beside_own_names)
             && 10 * self.people < self.rows
     }

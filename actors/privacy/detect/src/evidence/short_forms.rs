@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use aesp_data_types::{keys::Keys, rule::Rule};
-use aesp_values::{given_names::is_common_full_name, key_nouns, plausible};
+use aesp_values::{everyday, given_names::is_common_full_name, key_nouns, plausible};
 
 use super::attributes;
 
@@ -19,6 +19,13 @@ pub(crate) fn is_form(keys: &Keys, rows: &mut dyn Iterator<Item = [&str; 2]>) ->
     let is_key = |text: &str| {
         text.len() <= MAX_LABEL_BYTES && keys.read(text.trim_end_matches(':').as_bytes()).is_field()
     };
+    // A template has its placeholders beside the labels.
+    if rows
+        .first()
+        .is_some_and(|[label, value]| is_key(label) && (value.starts_with("{{") || value.starts_with("<%")))
+    {
+        return true;
+    }
     let has_two_headings =
         rows.first().is_none_or(|[_, second]| is_key(second) && !plausible::has_digit(second));
     if rows.len() > MAX_ROWS || has_two_headings || !rows.iter().all(|[label, _]| may_be_label(label)) {
@@ -26,10 +33,14 @@ pub(crate) fn is_form(keys: &Keys, rows: &mut dyn Iterator<Item = [&str; 2]>) ->
     }
     let (known, others): (Vec<_>, Vec<_>) = rows.into_iter().partition(|[label, _]| is_key(label));
     let labels = others.iter().filter(|[label, _]| label.ends_with(':') || is_usual_label(label)).count();
+    let are_worded = others.iter().all(|[label, _]| is_wording(label) || is_usual_label(label))
+        && others.iter().any(|[label, _]| !everyday::is_everyday(label));
     known.into_iter().any(|[label, value]| {
         let key = keys.read(label.trim_end_matches(':').as_bytes());
         // Words may as well be a second heading, and the labels people.
-        let has_labels = 2 * labels > others.len() || (labels > 0 && is_common_full_name(value));
+        let has_labels = 2 * labels > others.len()
+            || (labels > 0 && is_common_full_name(value))
+            || (are_worded && is_evident_name(value));
         let is_secret = key.rules.first().is_some_and(|rule| rule.data_type.is_secret());
         let is_words = value
             .starts_with(|first: char| first.is_alphabetic() && (is_secret || !first.is_lowercase()))
@@ -47,6 +58,17 @@ fn may_be_label(text: &str) -> bool {
 
 fn is_usual_label(words: &str) -> bool {
     attributes::shown_by(words) != 0 || key_nouns::is_usual_label(words)
+}
+
+/// Returns whether a cell has a word that no name has, or is an everyday word.
+fn is_wording(cell: &str) -> bool {
+    cell.split(' ').any(everyday::is_common_word) || everyday::is_everyday(cell)
+}
+
+/// Returns whether a cell is a full name, and has no word that a heading may have.
+fn is_evident_name(cell: &str) -> bool {
+    let is_usual = |word: &str| everyday::is_common_word(word) || everyday::is_stand_in(word);
+    is_common_full_name(cell) || (plausible::full_name(cell) && !cell.split(' ').any(is_usual))
 }
 
 /// Returns whether a value is evidently of a type: a date under `dob`, but not a count under `phone`.

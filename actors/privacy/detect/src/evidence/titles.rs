@@ -246,7 +246,7 @@ fn has_form_word(words: &str) -> bool {
 }
 
 fn is_form_heading(words: &str) -> bool {
-    has_form_word(words) || named_lines::has_stand_in(words) || everyday::is_business_phrase(words)
+    has_form_word(words) || named_lines::has_stand_in(words) || everyday::is_ordinary_phrase(words)
 }
 
 fn is_subheading(line: &str) -> bool {

@@ -258,9 +258,9 @@ impl<'d> Evidence<'d> {
         if rule.row.name == "PERSON"
             && (things::names_task(leaf.text)
                 || things::names_site(leaf.text)
-                || everyday::is_business_phrase(leaf.text))
+                || everyday::is_ordinary_phrase(leaf.text))
         {
-            return;
+            return self.doubts.count_phrase(scope.column);
         }
         if settled.is_none()
             && rule.row.name == "PERSON"

@@ -1,7 +1,7 @@
 //! The parts of a full name or a postal address, which later texts have alone.
 
 use aesp_values::{
-    everyday::{is_distinctive, is_of_sentence},
+    everyday::{is_common_word, is_distinctive, is_of_sentence},
     given_names, names, places, postal,
 };
 
@@ -39,6 +39,7 @@ pub(crate) fn is_telling_word(name: &str, word: &str) -> bool {
     (word.chars().count() >= MIN_NAME_LETTERS || given_names::has_given_name(word))
         && name.contains(word)
         && is_distinctive(word)
+        && !is_common_word(word)
         && !is_of_sentence(name, word)
         && !places::names_place(name)
 }

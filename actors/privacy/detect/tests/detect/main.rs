@@ -14,6 +14,7 @@ mod clients;
 mod column_lists;
 mod columns;
 mod contacts;
+mod converted_tables;
 mod covered;
 mod cuts;
 mod damaged_rows;
@@ -95,6 +96,7 @@ mod unusual;
 mod value_ends;
 mod whole_files;
 mod whole_values;
+mod wording;
 mod wrapped_headings;
 mod wrappers;
 

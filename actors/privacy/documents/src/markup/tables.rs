@@ -1,13 +1,14 @@
 //! Reads the tables of HTML and of office documents, whether their headings stand above the values or beside them.
 
 mod heading;
+mod resumed;
 mod spans;
 
 use std::borrow::Cow;
 
 use aesp_record_model::{Container, Form, Value, headings::undecorated};
 
-use self::spans::Spans;
+use self::{resumed::Earlier, spans::Spans};
 use super::{
     content::{self, Group, Piece},
     copies::with_copies,
@@ -20,6 +21,8 @@ use crate::writer::Writer;
 const MAX_COLUMNS: usize = 512;
 const MAX_HEADING_WORDS: usize = 6;
 const MAX_TITLE_ROWS: usize = 8;
+/// How much of a table in a cell is searched for its text.
+const MAX_NESTED_NODES: usize = 32;
 
 struct Cell {
     index: usize,
@@ -49,10 +52,10 @@ pub(super) fn read<'t>(writer: &mut Writer<'t, '_>, tree: &Tree<'t>) {
         return;
     }
     // Any element can hold rows, as the start tag of their table may have been cut off.
+    let mut table = Table { writer, tree, earlier: None };
     for (index, node) in tree.nodes.iter().enumerate() {
         if !node.is_row_group() {
-            let rows = rows(tree, index);
-            Table { writer: &mut *writer, tree }.read(&rows);
+            table.read(&rows(tree, index));
         }
     }
 }
@@ -63,6 +66,15 @@ fn is_row(tree: &Tree<'_>, index: usize) -> bool {
     node.kind == Kind::Row
         || (node.is_named(&["row", "table-row", "tr"])
             && tree.elements(index).any(|child| tree.nodes[child].is_cell()))
+}
+
+/// Returns the one cell with text in a cell's own table. Mails and reports nest tables for their layout.
+fn only_inner_cell(tree: &Tree<'_>, cell: usize) -> Option<usize> {
+    let inside = (cell + 1..tree.nodes[cell].after).take(MAX_NESTED_NODES);
+    let has_text = |index: &usize| content::key_of(tree.text, &content::shown_text(tree, *index)).is_some();
+    let mut filled = inside.filter(|index| tree.nodes[*index].is_cell()).filter(has_text);
+    let only = filled.next()?;
+    filled.next().is_none().then_some(only)
 }
 
 /// Returns how many columns a cell fills.
@@ -155,6 +167,7 @@ fn cells(
 struct Table<'a, 't, 'r> {
     writer: &'a mut Writer<'t, 'r>,
     tree: &'a Tree<'t>,
+    earlier: Option<Earlier<'t>>,
 }
 
 impl<'t> Table<'_, 't, '_> {
@@ -162,7 +175,9 @@ impl<'t> Table<'_, 't, '_> {
         // Rows of one cell above wider ones are titles.
         let rows = &rows[rows.iter().position(|row| row.cells.len() > 1).unwrap_or(0)..];
         let Some((top, below)) = rows.split_first() else { return };
-        if let Some(position) = self.lower_header(rows) {
+        if let Some(headings) = self.resumed_headings(top) {
+            self.read_rows(top, headings, rows);
+        } else if let Some(position) = self.lower_header(rows) {
             self.read_columns(&rows[position], &rows[position + 1..]);
         } else if self.heads_columns(top, below) && !self.is_form(rows) {
             self.read_columns(top, below);
@@ -238,13 +253,18 @@ impl<'t> Table<'_, 't, '_> {
             || (down == 0 && self.is_known(corner) && others.iter().all(is_words))
     }
 
+    fn read_columns(&mut self, top: &Row, below: &[Row]) {
+        let mut headings = Vec::new();
+        self.add_headings(top, &mut headings);
+        self.read_rows(top, headings, below);
+    }
+
     /// Writes a list with a record for each row. Of several rows of headings the lowest counts.
     ///
     /// The rows that a person's cell spans are nested in the record of the first.
-    fn read_columns(&mut self, top: &Row, below: &[Row]) {
+    fn read_rows(&mut self, top: &Row, mut headings: Vec<Option<Cow<'t, str>>>, below: &[Row]) {
         let tree = self.tree;
-        let mut headings = Vec::new();
-        self.add_headings(top, &mut headings);
+        let last = below.last().unwrap_or(top);
         let mut end = tree.nodes[top.index].span.end;
         self.writer.open(None, Container::List, tree.nodes[top.index].span.start);
         let mut below = below;
@@ -270,6 +290,7 @@ impl<'t> Table<'_, 't, '_> {
             below = &rest[count..];
         }
         self.writer.close(end);
+        self.earlier = Some(Earlier::new(tree, headings, last));
     }
 
     /// Opens a row's record, and writes its cells. One that lies under several headings gets the first known one.
@@ -288,6 +309,11 @@ impl<'t> Table<'_, 't, '_> {
 
     /// Returns what a cell shows. Under a known key, the copies in its attributes count too.
     fn values(&self, key: Cow<'t, str>, cell: &Cell, form: Form) -> Vec<Value<'t>> {
+        if cell.pieces.iter().all(|piece| content::shown_lines(self.tree.text, piece).next().is_none())
+            && let Some(inner) = only_inner_cell(self.tree, cell.index)
+        {
+            return content::values(self.tree.text, key, &content::shown_text(self.tree, inner), form);
+        }
         let pieces = with_copies(self.tree, cell.index, &cell.pieces);
         let has_copies = pieces.len() > cell.pieces.len() && self.writer.knows(&key);
         content::values(self.tree.text, key, if has_copies { &pieces } else { &cell.pieces }, form)

@@ -272,6 +272,11 @@ pub(super) fn directive<'t>(input: Input<'t, '_>) -> Option<Head<'t>> {
     if let Some(community) = snmp_community(word, rest) {
         return is_argument(community).then(|| password(offset(line), offset(community)));
     }
+    // FTP and POP3 ask for the user first.
+    if word == "PASS" && markup::before(input.text, 0, input.start, COMMAND_BYTES).contains("USER ") {
+        let is_alone = rest.lines().next().is_some_and(|value| !value.trim_end().contains([' ', '/', '=']));
+        return (is_alone && is_argument(rest)).then(|| password(offset(line), offset(rest)));
+    }
     // Cisco gives the number of a password's encoding.
     if word == "password"
         && let Some(value) = rest.strip_prefix("7 ")

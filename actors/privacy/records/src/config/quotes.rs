@@ -2,7 +2,7 @@
 
 use std::ops::Range;
 
-use aesp_record_model::{Escapes, Form, SHELL_APOSTROPHES, Value, shell_apostrophe};
+use aesp_record_model::{Escapes, Form, QUOTE_REFERENCES, SHELL_APOSTROPHES, Value, shell_apostrophe};
 
 use super::{expressions, markup};
 
@@ -28,11 +28,8 @@ impl Quoted {
                 line.as_bytes()[at..],
                 [b'b' | b'u' | b'r' | b'N' | b'E' | b'@', b'"' | b'\'', ..]
             ));
-        let quotes = [
-            "\"\"\"", "'''", "\"", "'", "`", "\\\"", "“", "«", "**", "&quot;", "&#34;", "&#39;", "&#039;",
-            "&#x27;", "&apos;",
-        ];
-        let quote = quotes.into_iter().find(|quote| line[at..].starts_with(quote))?;
+        let quotes = ["\"\"\"", "'''", "\"", "'", "`", "\\\"", "“", "«", "**"];
+        let quote = quotes.into_iter().chain(QUOTE_REFERENCES).find(|quote| line[at..].starts_with(quote))?;
         // YAML doubles the apostrophe that a value begins with: `'''t Hart'`.
         let is_doubled =
             quote == "'''" && line[..at].ends_with(": ") && line.ends_with('\'') && !line.ends_with(quote);

@@ -81,13 +81,17 @@ fn number_length(line: &str) -> Option<usize> {
 
 /// Returns the sections of a text, in order.
 pub(super) fn find(input: Input<'_, '_>) -> Vec<Section> {
-    let mut finder = Finder { text: input.text, at: input.start, file: None, follows_row: false };
+    let mut finder =
+        Finder { text: input.text, at: input.start, file: None, follows_row: false, may_have_script: true };
     let mut sections = Vec::new();
     let mut previous = "";
     while finder.at < input.text.len() {
         let line = finder.line();
         let fence = if continues_cell(line, previous) { None } else { finder.fence(line) };
-        let section = fence.or_else(|| finder.hunks(line)).or_else(|| finder.listing(line, previous));
+        let section = fence
+            .or_else(|| finder.script(line))
+            .or_else(|| finder.hunks(line))
+            .or_else(|| finder.listing(line, previous));
         let content = line.trim_ascii();
         if !content.is_empty() {
             finder.follows_row =
@@ -115,6 +119,8 @@ struct Finder<'t> {
     file: Option<Syntax>,
     /// Whether the last line that isn't blank may be a table's.
     follows_row: bool,
+    /// Whether an end tag of a script may still follow.
+    may_have_script: bool,
 }
 
 impl<'t> Finder<'t> {
@@ -155,6 +161,27 @@ impl<'t> Finder<'t> {
         let has_name_alone = info.trim_ascii().bytes().all(|byte| byte.is_ascii_alphanumeric());
         let start = range.start + line.len() - if has_name_alone { 0 } else { info.len() };
         Some(Section { range: start..range.end, syntax: Syntax::named(name), margin })
+    }
+
+    /// Reads the script of a page or a component, if its start tag has a line of its own and it isn't in a table's cell.
+    fn script(&mut self, line: &str) -> Option<Section> {
+        let attributes = line.trim_ascii().strip_prefix("<script")?.strip_suffix('>')?;
+        let is_data =
+            ["json", "template", "html", "xml", "plain", "<"].iter().any(|word| attributes.contains(word));
+        if is_data || !self.may_have_script {
+            return None;
+        }
+        let start = self.at + line.len();
+        let length = self.text[start..].find("</script");
+        self.may_have_script = length.is_some();
+        let end = start + length?;
+        let after = self.text[end..].trim_start_matches("</script>").trim_ascii_start();
+        if ["</td", "<td", "<tr", "</tr"].iter().any(|tag| after.starts_with(tag)) {
+            self.may_have_script = false;
+            return None;
+        }
+        self.at = end;
+        Some(Section { range: start..end, syntax: Syntax::named("js"), margin: None })
     }
 
     /// Reads a hunk of source code, or all hunks of another file, whose first may have a table's heading.

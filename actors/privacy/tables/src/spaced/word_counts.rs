@@ -11,7 +11,7 @@ use crate::table::Cell;
 
 /// The format of a word that shows where a column begins.
 #[derive(Clone, Copy, PartialEq, Eq)]
-enum Kind {
+pub(crate) enum Kind {
     Date,
     Mail,
     Number,
@@ -33,7 +33,19 @@ impl Kind {
         Some(if is_date { Self::Date } else { Self::Number })
     }
 
-    fn of_heading(heading: &str) -> Option<Self> {
+    /// Returns the kind of a whole cell. A date has its year.
+    pub(crate) fn of_cell(cell: &str) -> Option<Self> {
+        let is_year =
+            |digits: &str| digits.len() == 4 && (digits.starts_with("19") || digits.starts_with("20"));
+        let has_year = cell.split(|sign: char| !sign.is_ascii_digit()).any(is_year);
+        match cell.split(' ').count() {
+            1 => Self::of_word(cell),
+            3 if has_year && cell.contains(char::is_alphabetic) => Some(Self::Date),
+            _ => None,
+        }
+    }
+
+    pub(crate) fn of_heading(heading: &str) -> Option<Self> {
         let heading = heading.to_ascii_lowercase();
         if heading.contains("mail") {
             return Some(Self::Mail);

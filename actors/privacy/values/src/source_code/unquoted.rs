@@ -93,11 +93,11 @@ fn is_call(text: &str) -> bool {
     let is_path = callee.starts_with(|first: char| first.is_ascii_alphabetic() || first == '_')
         && callee.bytes().all(|byte| byte.is_ascii_alphanumeric() || b"_.:".contains(&byte));
     let is_closed = arguments.ends_with([')', ']']);
-    let has_names = callee.starts_with(char::is_lowercase) && is_letters_and(arguments, b"()[]_., ");
+    let has_names = callee.starts_with(char::is_lowercase) && is_letters_and(arguments, b"()[]_.,: ");
     is_path
         && (matches!(
             arguments.as_bytes(),
-            [_] | [b'(', b')'] | [b'(', b')', b'.', ..] | [_, b'"' | b'\'', ..]
+            [_] | [b'(', b')' | b'{' | b'['] | [b'(', b')', b'.', ..] | [_, b'"' | b'\'', ..]
         ) || (is_closed && (has_names || callee.contains('.'))))
 }
 

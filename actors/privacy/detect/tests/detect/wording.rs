@@ -1,0 +1,49 @@
+//! Labels, messages and calls, which are written as names and passwords are.
+
+use crate::{details::after, marked::check_texts};
+
+#[test]
+fn common_words_are_no_name() {
+    check_texts(&[
+        "import x\nif self.get(\"emp_created_by\") == \"Naming Series\":\n    self.set_naming_series()\n",
+        "#!/bin/sh\necho \"$user: Permission Denied\"\n",
+        "{\"customer\": \"Read Only\", \"owner\": \"Full Access\"}",
+        "Present\nAbsent\nHalf Day\nWork From Home\n",
+        "export const employees = createResource({\n  onError() { router.push({ name: \"Login\" }) },\n})\n",
+        "<table>\n<tr><td>Employee</td><td>{{employee_name}}</td></tr>\n<tr><td>From Date</td><td>{{from_date}}</td></tr>\n<tr><td>To Date</td><td>{{to_date}}</td></tr>\n</table>",
+        "{\"customer\": \"«PERSON Rose Home»\", \"owner\": \"«PERSON Mark Young»\"}",
+    ]);
+}
+
+#[test]
+fn common_words_under_a_certain_key_are_not_sought_elsewhere() {
+    let later = after("id,full_name\n1,Leave Type\n2,Xaver Denied\n");
+    assert_eq!(
+        later("def get(leave_type): print('Access Denied')"),
+        "def get(leave_type): print('Access Denied')"
+    );
+    assert_eq!(later("ask Xaver Denied"), "ask [PERSON]");
+}
+
+#[test]
+fn a_script_in_a_page_is_source_code() {
+    check_texts(&[
+        "<template>\n</template>\n<script setup>\nconst resetPassword = reactive({\n\tshow: false,\n})\nconst token = stored\n</script>\n",
+        "<html><script>\nvar all = [{last_name: \"«PERSON Oberhuber»\"}];\nvar password = \"«PASSWORD hunter2xyz»\";\n</script>\n<table><tr><th>Last name</th></tr><tr><td>«PERSON Okonkwo»</td></tr></table>",
+        "<p>\n<%= link_to edit_path,\n  :accesskey => accesskey(:edit),\n  :class => 'icon' %>\n</p>\n",
+    ]);
+}
+
+#[test]
+fn a_password_follows_a_command_amid_a_log() {
+    check_texts(&[
+        "12:00:00 running: aws configure set aws_secret_access_key «PASSWORD wJalrXUtnFEMIK7MDENGbPxRfiCYzK8sPq2LmX9v»\n",
+        "USER marit\n331 Please specify the password.\nPASS «PASSWORD Zk8sPq2LmX»\n230 Login successful.\n",
+        "PASS test_login2\nPASS test_logout\n",
+    ]);
+}
+
+#[test]
+fn any_reference_may_quote_a_value() {
+    check_texts(&["last_name: &#x22;«PERSON Okonkwo»&#x22;\n"]);
+}
