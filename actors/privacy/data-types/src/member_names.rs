@@ -52,7 +52,10 @@ const NAMES: [(Uses, &str); 18] = [
         "price|unit price|cost|sku|stock|quantity|qty|brand|category|isbn|ean|upc|color|colour|model|size|version|license",
     ),
     (Uses::ITEMS, "item|items|list|table"),
-    (Uses::CONTACT, "contact|contact info|contact details|person|profile"),
+    (
+        Uses::CONTACT,
+        "contact|contact info|contact details|person|profile|identifiers|identity|personal|personal info|personal details|personal data",
+    ),
 ];
 /// The first words of pairs such as `ParameterKey` and `ParameterValue`.
 const PAIRS: &str = "parameter|param|attribute|attr|property|prop|field|custom field|option|setting|config|meta|tag|output|variable|var|\

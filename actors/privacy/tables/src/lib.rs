@@ -131,14 +131,18 @@ pub fn leading_table_end(input: Input<'_, '_>) -> Option<usize> {
         previous = line.text;
         line = rest.next()?;
     }
-    if !line.text.starts_with(|first: char| {
+    // psql indents its header.
+    if !line.text.strip_prefix(' ').unwrap_or(line.text).starts_with(|first: char| {
         first.is_alphabetic() || matches!(first, '"' | ',' | '_') || shape::is_bar(first)
     }) {
         return None;
     }
     let candidate = Candidate { line, rest, previous, above: None, vocabulary: input.vocabulary };
-    let drawn = || aligned::read(&candidate).filter(|table| table.is_drawn);
-    let table = boxed::read(&candidate).or_else(|| delimited::read(&candidate)).or_else(drawn)?;
+    let aligned = || {
+        aligned::read(&candidate)
+            .filter(|table| table.is_drawn || table.header.count_keys(input.vocabulary) > 1)
+    };
+    let table = boxed::read(&candidate).or_else(|| delimited::read(&candidate)).or_else(aligned)?;
     let is_certain =
         table.header.filled().all(shape::is_label) && table.header.count_keys(input.vocabulary) > 0;
     is_certain.then(|| table.span().end)

@@ -53,9 +53,11 @@ fn may_be_header(line: &str) -> bool {
 
 /// A long line of other words is a sentence.
 fn is_in_title_case(line: &str) -> bool {
-    line.split(' ').all(|word| {
-        word.starts_with(char::is_uppercase) || matches!(word, "of" | "name" | "number" | "address" | "birth")
-    })
+    line.contains(char::is_lowercase)
+        && line.split(' ').all(|word| {
+            word.starts_with(char::is_uppercase)
+                || matches!(word, "of" | "name" | "number" | "address" | "birth")
+        })
 }
 
 /// Splits a line at each space, so two spaces stand around a null.

@@ -53,9 +53,9 @@ const BUSINESS: &str = include_str!("business_words.txt");
 /// Words that are frequent in software and its manuals, without given names and the 22,000 commonest surnames of the US Census of 1990.
 const COMMON: &str = include_str!("common_words.txt");
 /// They say nothing about the words beside them. Some are names in other languages.
-const SHORT_WORDS: [&str; 18] = [
+const SHORT_WORDS: [&str; 19] = [
     "of", "to", "by", "for", "in", "on", "at", "and", "or", "no", "not", "new", "per", "off", "out", "id",
-    "my", "&",
+    "my", "us", "&",
 ];
 
 /// Returns whether several words are those of a team, a label or a message, and no name: `Customer Success`, `Half Day`.

@@ -66,3 +66,17 @@ fn further_headings_of_systems_and_forms_are_known() {
         "Nr;N° Sécu;Straße u. Nr.\n1;«FR_NIR 2610429019123»;«LOCATION Am Anger 3»\n",
     ]);
 }
+
+#[test]
+fn a_first_column_may_hold_code() {
+    check_texts(&[
+        "Note             Last name  Date of birth\nif (x) { y(); }  «PERSON Oltmanns»   «DATE_OF_BIRTH 1971-04-03»\nif (x) { y(); }  «PERSON Adeyemi»    «DATE_OF_BIRTH 1985-11-05»\n",
+    ]);
+}
+
+#[test]
+fn a_sentence_in_capitals_is_no_header() {
+    check_texts(&[
+        "THIS SOFTWARE IS PROVIDED BY THE COPYRIGHT HOLDERS AND CONTRIBUTORS\n\"AS IS\" AND ANY EXPRESS OR IMPLIED WARRANTIES, INCLUDING, BUT NOT\nLIMITED TO, THE IMPLIED WARRANTIES OF MERCHANTABILITY AND FITNESS FOR\n",
+    ]);
+}

@@ -47,3 +47,10 @@ fn a_password_follows_a_command_amid_a_log() {
 fn any_reference_may_quote_a_value() {
     check_texts(&["last_name: &#x22;«PERSON Okonkwo»&#x22;\n"]);
 }
+
+#[test]
+fn a_name_counts_beside_nested_identifiers() {
+    check_texts(&[
+        "{\"name\":\"«PERSON Xolani Okonkwo»\",\"identifiers\":{\"ssn\":\"«US_SSN 536-22-1847»\"}}",
+    ]);
+}
