@@ -154,7 +154,10 @@ pub fn parts_of<'a>(
             is_one_record(&decoded(json.get(record.span.clone()).unwrap_or_default(), record.depth))
         });
     to_review.extend(records(Link::Doubtful));
-    to_review.extend(calendar_entries_with(json, &own));
+    to_review.extend(with_any(
+        calendar_entries(json).into_iter().chain(owners.shared_with(subject).cloned()),
+        &own,
+    ));
     // Arguments don't prove whom a result is about: a query by her address may select her manager.
     let is_asked_for = is_named || owners.is_answer_about(subject);
     let content_json = if is_asked_for {
@@ -202,14 +205,14 @@ fn cuts(
     cuts
 }
 
-/// Returns the calendar entries that have any of these values, which are in order.
-fn calendar_entries_with(json: &[u8], values: &[&Finding]) -> Vec<Excerpt> {
+/// Returns the spans that have any of these values, which are in order.
+fn with_any(spans: impl Iterator<Item = Range<usize>>, values: &[&Finding]) -> Vec<Excerpt> {
     let with_value = |span: Range<usize>| {
         let next = values.partition_point(|value| value.span.start < span.start);
         let value = values.get(next)?;
         span.contains(&value.span.start).then_some(Excerpt { span, depth: value.depth })
     };
-    calendar_entries(json).into_iter().filter_map(with_value).collect()
+    spans.filter_map(with_value).collect()
 }
 
 /// Returns the excerpts in order, without those that are empty or begin inside another.

@@ -22,11 +22,13 @@ mod mentions;
 mod nested;
 mod notes;
 mod ownership;
+mod shared;
 mod sides;
 mod sole;
 
 use std::{
     collections::{BTreeMap, BTreeSet, HashMap, HashSet},
+    ops::Range,
     sync::Arc,
 };
 
@@ -73,6 +75,7 @@ impl FindingKey {
 pub(crate) struct Owners {
     values: HashMap<FindingKey, Ownership>,
     records: HashMap<u32, Vec<PrincipalId>>,
+    shared: HashMap<u32, shared::Shared>,
     /// Of the records that have only the name of a person whom the session knows.
     named_earlier: HashMap<u32, earlier::Named>,
     /// The identifiers of the person whom the call looked up.
@@ -141,6 +144,7 @@ impl Owners {
             leading::link(&mut owners.values, &parties);
             entries::link(&mut owners.values, &parties);
             nested::link(&mut owners.values, &parties);
+            owners.shared = shared::link(&mut owners.values, &parties);
             events::link(&mut owners.values, raw, &parties);
             mails::link(&mut owners.values, raw, &parties);
             log_lines::link(&mut owners.values, raw, &parties);
@@ -189,6 +193,14 @@ impl Owners {
     /// Returns whether the whole document answers a look-up of the subject.
     pub(crate) fn is_answer_about(&self, subject: PrincipalId) -> bool {
         self.is_answer && self.looked_up.contains(&subject)
+    }
+
+    /// Returns the bytes of the records that the subject shares with others, as one of their parties.
+    pub(crate) fn shared_with(&self, subject: PrincipalId) -> impl Iterator<Item = &Range<usize>> {
+        self.shared
+            .values()
+            .filter(move |shared| shared.subjects.contains(&subject))
+            .map(|shared| &shared.span)
     }
 
     /// Returns whom the finding's record is about, with what else it holds; nobody if that isn't clear.

@@ -39,6 +39,8 @@ pub struct Finding {
     pub record_span: Range<usize>,
     /// The record around its own, if the value may be that person's: her card in her order for somebody else.
     pub outer_record: Option<u32>,
+    /// The record around its own, if its person is one of that record's few parties.
+    pub shared_record: Option<SharedRecord>,
     /// Whether its key says that it belongs to somebody else whom the record names, as `manager_email` does.
     pub is_third_party: bool,
     /// Whether its record has one value of each type, each in a field of its own, and no sign of a second person.
@@ -53,6 +55,15 @@ pub struct Finding {
     pub opened: Option<Arc<Opened>>,
     /// The findings of other types that lie in it, in order and without overlaps. They must be masked where this one isn't.
     pub covered: Vec<Self>,
+}
+
+/// A record that has the records of a few people under a key each, as an order has its buyer's and its seller's.
+#[derive(Clone, Debug)]
+pub struct SharedRecord {
+    /// The [`Finding::record`] of its other values.
+    pub record: u32,
+    /// Its bytes.
+    pub span: Range<usize>,
 }
 
 /// What the caller knows about the input.

@@ -37,6 +37,9 @@ pub(crate) fn split_records(passages: &[Range<usize>], findings: &mut [Finding])
             last = last.saturating_add(1);
             finding.record = *pieces.entry((finding.record, index)).or_insert(last);
         }
+        finding.shared_record.take_if(|shared| {
+            shared.span.start < passages[index].start || shared.span.end > passages[index].end
+        });
         let span = &mut finding.record_span;
         if span.contains(&finding.span.start) && (is_split || passage_of(span.start).is_some()) {
             *span = span.start.max(passages[index].start)..span.end.min(passages[index].end);

@@ -61,7 +61,7 @@ pub use allow::{AllowList, Allowance};
 pub use blobs::{Opened, as_scanned, escaped, with_blobs_decoded};
 pub use covered::{flattened, with_covered};
 pub use detector::Detector;
-pub use finding::{Finding, Hints};
+pub use finding::{Finding, Hints, SharedRecord};
 pub use one_record::{calendar_entries, is_one_record};
 pub use qualifier::Qualifier;
 pub use remembered::Remembered;

@@ -416,6 +416,7 @@ impl Visitor for Locate<'_> {
                 record: 0,
                 record_span: 0..0,
                 outer_record: None,
+                shared_record: None,
                 is_third_party: false,
                 is_surname: false,
                 is_of_one_person: false,

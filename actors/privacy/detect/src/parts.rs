@@ -5,6 +5,7 @@
 
 mod outer_records;
 mod relations;
+mod shared_records;
 
 use std::{cmp::Reverse, collections::BTreeMap, ops::Range};
 
@@ -32,6 +33,8 @@ pub(crate) struct Part {
     pub(crate) is_column: bool,
     /// Whether it is a value that holds a document, which then counts as the member of that name.
     pub(crate) is_cell: bool,
+    /// Whether it is one of several people's records that have a key each: `buyer`, `seller`.
+    pub(crate) is_party: bool,
 }
 
 impl Part {
@@ -44,6 +47,7 @@ impl Part {
             is_record: true,
             is_column: false,
             is_cell: false,
+            is_party: false,
         }
     }
 
@@ -177,6 +181,7 @@ pub(crate) fn assign_records(parts: Vec<Part>, length: usize, findings: &mut [Fi
     let enclosing = tree.build(parts, length, findings);
     tree.sum();
     let belongings = tree.belongings();
+    let shared_records = shared_records::by_party(&tree, &belongings);
     let outer_records = outer_records::of(&tree, &belongings, &enclosing, findings);
     let spans: Vec<_> = tree.nodes.into_iter().map(|node| node.part.span).collect();
     for ((finding, innermost), outer_record) in findings.iter_mut().zip(enclosing).zip(outer_records) {
@@ -185,6 +190,7 @@ pub(crate) fn assign_records(parts: Vec<Part>, length: usize, findings: &mut [Fi
         finding.record = u32::try_from(row.unwrap_or(head)).unwrap_or(u32::MAX - 1);
         finding.record_span = if row.is_some() { 0..0 } else { spans[head].clone() };
         finding.is_third_party = is_third_party;
+        finding.shared_record = shared_records.get(&head).cloned();
     }
 }
 

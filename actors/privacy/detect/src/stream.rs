@@ -193,6 +193,7 @@ impl Queue {
                         start,
                         end,
                         record_span: 0..0,
+                        shared_record: None,
                         opened: part.running.opened.clone(),
                         ..finding.clone()
                     });

@@ -83,3 +83,37 @@ async fn somebody_whom_her_note_introduces_takes_none_of_her_values_along() {
     fixture.erase(ADA).await.unwrap();
     assert!(!fixture.reverses(SESSION, &tokens["dob"]).await);
 }
+
+#[tokio::test]
+async fn the_rest_of_an_order_with_two_parties_is_erased_with_either() {
+    let roles = [
+        ["customer", "seller"],
+        ["buyer", "driver"],
+        ["guest", "host"],
+        ["tenant", "landlord"],
+        ["student", "parent"],
+        ["seller", "customer"],
+    ];
+    for [hers, his] in roles {
+        let fixture = Fixture::new().await;
+        let orders = json!([
+            {
+                hers: { "name": "Ada Byron", "email": ADA },
+                his: { "name": "Piet Haverkorn", "email": PIET, "phone": "+44 20 7946 0958" },
+                "billing_address": { "name": "Byron & Co", "street": "Ring 5" },
+                "payment": { "card_number": CARD },
+            },
+            {
+                hers: { "name": "Clemo Foss", "email": "clemo@example.org" },
+                his: { "name": "Piet Haverkorn", "email": PIET },
+                "billing_address": { "street": "Hof 2" },
+            },
+        ]);
+        let tokens = fixture.tokenized(SESSION, &orders).await;
+        fixture.erase(ADA).await.unwrap();
+        assert!(!fixture.reverses(SESSION, &tokens[0]["billing_address"]["street"]).await, "{hers}");
+        assert!(!fixture.reverses(SESSION, &tokens[0]["payment"]["card_number"]).await, "{hers}");
+        assert!(fixture.reverses(SESSION, &tokens[0][his]["phone"]).await, "{hers}");
+        assert!(fixture.reverses(SESSION, &tokens[1]["billing_address"]["street"]).await, "{hers}");
+    }
+}

@@ -545,3 +545,17 @@ async fn a_name_that_lost_its_accents_is_the_same_persons() {
     }
     assert!(fixture.is_one_person(ADA, ADA).await);
 }
+
+#[tokio::test]
+async fn an_order_with_two_parties_is_reviewed_without_the_other() {
+    let fixture = Fixture::new().await;
+    for file in [
+        r#"{"customer":{"name":"Ada Byron","email":"ada@example.org"},"seller":{"name":"Piet Haverkorn","email":"piet@example.org","rating":"poor"},"note":"fragile"}"#,
+        "note: fragile\ncustomer:\n  name: Ada Byron\n  email: ada@example.org\nseller:\n  name: Piet Haverkorn\n  email: piet@example.org\n  rating: poor\n",
+        "<order><customer><name>Ada Byron</name><email>ada@example.org</email></customer><seller><name>Piet Haverkorn</name><email>piet@example.org</email><rating>poor</rating></seller><note>fragile</note></order>",
+    ] {
+        let [certain, doubtful] = fixture.adas_content(file).await;
+        assert!(!certain.contains("fragile") && doubtful.contains("fragile"), "{certain} {doubtful}");
+        assert!(!["Piet", "piet", "poor"].iter().any(|word| doubtful.contains(word)), "{doubtful}");
+    }
+}

@@ -82,6 +82,7 @@ impl<'d> Evidence<'d> {
         let is_about_field = is_code
             || is_echo(name, leaf.text)
             || is_count(name)
+            || is_change(name, leaf.text)
             || (scope.parent.role == Role::Serial && is_measure(key, leaf))
             || (name == "name" && leaf.written.is_some() && names_step(leaf))
             || (leaf.written.is_some() && is_make_target(name, leaf))
@@ -127,6 +128,13 @@ fn is_make_target(key: &str, value: &Leaf<'_>) -> bool {
 /// Returns whether a program's string is a label, a state or the name of a view.
 fn is_label(literal: &str) -> bool {
     everyday::is_common_word(literal) || everyday::is_ordinary_phrase(literal)
+}
+
+/// Returns whether a line of a changelog reads as a field: `Fix password: reset link expired too early`.
+fn is_change(key: &str, value: &str) -> bool {
+    ["Fix ", "Fixed ", "Improve ", "Improved "].iter().any(|verb| key.starts_with(verb))
+        && value.starts_with(char::is_lowercase)
+        && value.contains(' ')
 }
 
 fn is_column_name(value: &str) -> bool {

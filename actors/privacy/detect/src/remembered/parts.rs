@@ -20,8 +20,15 @@ pub(super) fn of(finding: &Finding) -> impl Iterator<Item = &str> {
         if is_whole { finding.value.as_str() } else { "" }
     };
     let is_part = |word: &&str| word.len() < finding.value.len() && !is_of_sentence(&finding.value, word);
-    let words = names::words(names::with_former_name(whole(PERSON))).filter(is_part);
+    let name = if is_firm(whole(PERSON)) { "" } else { whole(PERSON) };
+    let words = names::words(names::with_former_name(name)).filter(is_part);
     words.chain(postal::parts(whole("LOCATION")))
+}
+
+/// Returns whether a name of three words or more ends with a kind of business: `Great Lakes Food Market`.
+fn is_firm(name: &str) -> bool {
+    let Some((others, last)) = name.rsplit_once(' ') else { return false };
+    others.contains(' ') && places::names_place(last) && !given_names::has_given_name(name)
 }
 
 /// Returns whether a part is sought everywhere. Any other is remembered as a cell.

@@ -54,3 +54,21 @@ fn a_name_counts_beside_nested_identifiers() {
         "{\"name\":\"«PERSON Xolani Okonkwo»\",\"identifiers\":{\"ssn\":\"«US_SSN 536-22-1847»\"}}",
     ]);
 }
+
+#[test]
+fn the_words_of_a_firm_are_not_sought_alone() {
+    let later = after("order_id,ship_name\n1,Great Lakes Food Market\n3,Old World Delicatessen\n");
+    assert_eq!(later("Great Lakes sales of Old World wine rose"), "Great Lakes sales of Old World wine rose");
+}
+
+#[test]
+fn a_line_of_a_changelog_is_no_password() {
+    check_texts(&["- Fix password: reset link expired too early\n- Phone: allow 00 prefix\n"]);
+}
+
+#[test]
+fn a_house_with_an_article_is_no_sentence() {
+    check_texts(&[
+        "<table><tr><td>Born</td><td>«DATE_OF_BIRTH 3 Feb 1980»</td></tr><tr><td>Address</td><td>«LOCATION Chy an Mor»<br>«LOCATION Mousehole»</td></tr></table>",
+    ]);
+}

@@ -174,7 +174,12 @@ fn is_caption(key: &str, value: &str) -> bool {
 pub(super) fn form_of(text: &str, pieces: &[Piece]) -> Form {
     let is_sentence = |piece: &Piece| {
         let words = text[piece.span.clone()].trim();
-        words.contains(' ') && words.split(' ').any(|word| word != "A" && is_among(&SENTENCE_WORDS, word))
+        // The names of houses and towns have `an` too.
+        let ends_with_name =
+            words.rsplit(' ').next().is_some_and(|last| last.starts_with(char::is_uppercase));
+        let is_in_name = |word: &str| word == "A" || (word == "an" && ends_with_name);
+        words.contains(' ')
+            && words.split(' ').any(|word| !is_in_name(word) && is_among(&SENTENCE_WORDS, word))
     };
     if pieces.iter().any(is_sentence) { Form::Prose } else { Form::Data }
 }

@@ -158,8 +158,8 @@ impl Slot {
             // The same line may be a string of another language, which doesn't know `\$`.
             Self::CommandString => !value.contains(['$', '`', '!', '\n', '\r']),
             Self::InCommandString => Self::Nested.takes(value) && Self::CommandString.takes(value),
-            // Some readers of env files expand variables and escapes, and others don't.
-            Self::Variable => is_bare(value) && !value.contains(['$', '`', '\\']),
+            // Some readers of env files expand variables and escapes, and a shell reads more signs.
+            Self::Variable => is_bare(value) && !value.contains(|sign| "$`\\'\"&;|<>".contains(sign)),
             _ => true,
         }
     }

@@ -178,6 +178,7 @@ impl<'d> Evidence<'d> {
             relation = of_value;
         }
         let mut position = if scope.is_wrapper() { None } else { scope.position };
+        let mut is_party = false;
         if scope.holds == Holds::Members && scope.position.is_none() && !scope.is_wrapper() {
             // Records of one name, or of people with similar keys, are the entries of a list.
             let is_personal = scope.shows & PERSONAL != 0
@@ -185,7 +186,9 @@ impl<'d> Evidence<'d> {
                 && relation != Relation::ThirdParty;
             let person = is_personal.then_some(Outline { length: scope.length, ..scope.outline });
             if let Some(earlier) = outer.siblings.add(self.parts.len(), scope.column, person) {
-                self.parts[earlier].position.get_or_insert(0);
+                is_party = earlier.has_own_key;
+                self.parts[earlier.part].position.get_or_insert(0);
+                self.parts[earlier.part].is_party |= is_party;
                 position = Some(outer.length);
             }
         }
@@ -197,6 +200,7 @@ impl<'d> Evidence<'d> {
             is_record: scope.holds == Holds::Members && !scope.is_wrapper(),
             is_column: is_list && scope.length > 1 && scope.position.is_none() && !Relation::is_plural(name),
             is_cell: false,
+            is_party,
         });
     }
 }

@@ -50,16 +50,24 @@ pub(super) struct Siblings {
     last_person: Option<(usize, Outline)>,
 }
 
+/// An earlier entry of the same list.
+pub(super) struct Earlier {
+    pub(super) part: usize,
+    /// Whether it has another key, as a `buyer` beside a `seller` does.
+    pub(super) has_own_key: bool,
+}
+
 impl Siblings {
-    /// Notes a record, with its outline if it is a person's. Returns the part of an earlier entry of the same list.
-    pub(super) fn add(&mut self, part: usize, column: u64, person: Option<Outline>) -> Option<usize> {
+    /// Notes a record, with its outline if it is a person's.
+    pub(super) fn add(&mut self, part: usize, column: u64, person: Option<Outline>) -> Option<Earlier> {
         let last = self.last.replace((part, column));
-        let namesake = last.filter(|(_, other)| *other == column).map(|(earlier, _)| earlier);
+        let namesake =
+            last.filter(|(_, other)| *other == column).map(|(part, _)| Earlier { part, has_own_key: false });
         let Some(mut outline) = person else { return namesake };
         let similar = self.last_person.filter(|(_, other)| outline.resembles(*other));
         // An entry may lack a value that those before and after it have.
         outline.singles |= similar.map_or(0, |(_, other)| other.singles);
         self.last_person = Some((part, outline));
-        namesake.or(similar.map(|(earlier, _)| earlier))
+        namesake.or(similar.map(|(part, _)| Earlier { part, has_own_key: true }))
     }
 }
