@@ -303,7 +303,7 @@ impl<'a> Party<'a> {
         for side in &self.sides {
             // A `Name` beside a sender's and a recipient's address may be either's.
             let is_unqualified =
-                side.members.iter().all(|member| member.finding.qualifier == Qualifier::None);
+                side.members.iter().any(|member| member.finding.qualifier == Qualifier::None);
             // Most orders go to their buyer, whom nothing else in them names.
             let is_only_addressee = named == 1
                 && !side.has_address()

@@ -3,7 +3,9 @@
 //! Products and places are capitalised too. So besides an identifier in its record, a value needs a key that asks for a name, a common given
 //! name, or a mail address that spells it. Without an identifier, most of its column needs common given names.
 
-use aesp_values::{given_names::has_given_name, key_nouns, key_words::next_word, names, places, plausible};
+use aesp_values::{
+    everyday, given_names::has_given_name, key_nouns, key_words::next_word, names, places, plausible,
+};
 
 use crate::{
     keys::{Keys, MAX_KEY_BYTES, Role},
@@ -43,6 +45,17 @@ pub fn may_be_name(value: &str) -> bool {
     value.len() <= MAX_BYTES
         && value.starts_with(char::is_uppercase)
         && !value.bytes().any(|byte| byte.is_ascii_digit() || byte == b'_')
+}
+
+/// Returns whether a value may be a name that somebody typed without capitals.
+#[inline]
+pub fn may_be_lower_case_name(key: &str, value: &str) -> bool {
+    value.len() <= MAX_BYTES
+        && value.starts_with(char::is_lowercase)
+        && has_word(key, "name")
+        && value.chars().all(|sign| sign.is_alphabetic() || " -'".contains(sign))
+        && plausible::name(value)
+        && !value.split(' ').any(|word| everyday::is_common_word(word) || everyday::is_stand_in(word))
 }
 
 /// Returns the full name before a remark, as in `Sarah Jones (aunt)` and `Peter Green, uncle`. Any other value stays as it is.
@@ -136,6 +149,8 @@ pub struct Tally {
     personal: usize,
     confirmed: usize,
     alike: usize,
+    /// The cells that read as a name, under a key that asks for one.
+    named: usize,
 }
 
 impl Tally {
@@ -144,12 +159,18 @@ impl Tally {
         self.cells += 1;
         self.personal += usize::from(is_personal);
         self.confirmed += usize::from(candidate.is_confirmed && candidate.is_alike);
+        self.named += usize::from(candidate.is_alike && candidate.is_asked_for);
         self.alike += usize::from(candidate.is_alike);
     }
 
     /// Notes that one of its cells is a name in another column.
     pub fn confirm(&mut self) {
         self.confirmed += 1;
+    }
+
+    /// Returns whether its cells are names in people's records, so that the column's other words are too.
+    pub fn is_of_people(&self) -> bool {
+        self.named > 0 && 2 * self.personal > self.cells && 3 * self.named >= 2 * self.cells
     }
 
     /// Returns whether one of the column's cells is a name.

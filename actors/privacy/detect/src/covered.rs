@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use aesp_scan::{Basis, Hit, resolve};
+use aesp_scan::{Basis, Hit, resolve, rule_names};
 
 use crate::{Detector, Finding, margins};
 
@@ -104,7 +104,10 @@ fn counts_beneath(detector: &Detector, cover: &Hit<'_>, hit: &Hit<'_>) -> bool {
         let has_other_label =
             hit.data_type.labels.iter().any(|label| !cover.data_type.labels.contains(label));
         let is_graver = hit.data_type.classification > cover.data_type.classification;
-        return !hit.is_binary() && (has_other_label || is_graver);
+        // A social security number under `tax_id` is both, and a rule may name either.
+        let is_other_number =
+            hit.data_type.identifies && (hit.basis == Basis::Form || hit.rule == rule_names::KEY);
+        return !hit.is_binary() && (has_other_label || is_graver || is_other_number);
     }
     // Most addresses spell their owner's name, and are of no use without it.
     let is_word = matches!(hit.basis, Basis::Repeated | Basis::Remembered)

@@ -46,7 +46,7 @@ use aesp_decode::json::{Extent, Leaf, Member, Scalar, Shift, Step, Visitor, walk
 use aesp_fingerprint::whole_number;
 use aesp_records::Escapes;
 use aesp_scan::{Basis, Budget, Hit, Lexicon, Scan, rule_names};
-use aesp_values::{everyday, given_names, places, plausible};
+use aesp_values::{everyday, given_names, handles, places, plausible};
 use serde_json::Value;
 
 use self::{
@@ -238,7 +238,7 @@ impl<'d> Evidence<'d> {
             self.parts.extend(base.parts.into_iter().filter(|part| !known.contains(&part.span)));
         }
         qualifier::assign(self.qualified, findings);
-        parts::assign_records(self.parts, length, findings);
+        parts::assign_records(self.parts, length, self.detector.is_look_up, findings);
         let fields = self.layout.rows().chain(self.fields).collect();
         self.layout.assign(findings);
         staff::assign(findings);
@@ -298,9 +298,10 @@ impl<'d> Evidence<'d> {
                 .push((&self.detector.rules.builtin.person, format!("{} {half}", self.latest_name)));
         }
         // A login or a profile's link in the same record may join them.
-        if let Some(handle) = aesp_values::names::as_handle(&self.latest_name, half) {
-            self.respelled.push((&self.detector.rules.builtin.person, handle));
-        }
+        let logins =
+            [handles::of_name(&self.latest_name, half), handles::with_initial(&self.latest_name, half)];
+        self.respelled
+            .extend(logins.into_iter().flatten().map(|login| (&self.detector.rules.builtin.person, login)));
         half.clone_into(&mut self.latest_name);
     }
 

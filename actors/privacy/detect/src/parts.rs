@@ -172,12 +172,12 @@ enum Tie {
     Cell(usize),
 }
 
-/// Sets the record of each finding. `length` is the input's.
-pub(crate) fn assign_records(parts: Vec<Part>, length: usize, findings: &mut [Finding]) {
+/// Sets the record of each finding. `length` is the input's. The answer to a look-up is about a person, also if it doesn't name her.
+pub(crate) fn assign_records(parts: Vec<Part>, length: usize, is_look_up: bool, findings: &mut [Finding]) {
     if findings.is_empty() {
         return;
     }
-    let mut tree = Tree::default();
+    let mut tree = Tree { nodes: Vec::new(), is_look_up };
     let enclosing = tree.build(parts, length, findings);
     tree.sum();
     let belongings = tree.belongings();
@@ -195,9 +195,9 @@ pub(crate) fn assign_records(parts: Vec<Part>, length: usize, findings: &mut [Fi
 }
 
 /// A parent comes before its children.
-#[derive(Default)]
 struct Tree<'f> {
     nodes: Vec<Node<'f>>,
+    is_look_up: bool,
 }
 
 impl<'f> Tree<'f> {
@@ -346,6 +346,9 @@ impl<'f> Tree<'f> {
         let is_apart = match self.relation(node) {
             _ if outer.is_third_party => false,
             Relation::ThirdParty if record.person.is_known => return Tie::ThirdParty,
+            Relation::ThirdParty if self.is_look_up && !node.part.is_record && !is_item => {
+                return Tie::ThirdParty;
+            }
             // Without a person of its own, a record is about the first whom it names.
             Relation::ThirdParty if !is_item && node.part.is_record && node.person.is_known => {
                 std::mem::replace(&mut self.nodes[outer.head].has_stand_in, true)

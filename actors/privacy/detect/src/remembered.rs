@@ -307,6 +307,7 @@ impl Remembered {
                 self.find_name_pairs(text, &mut found);
                 self.find_logins(text, &mut found);
                 self.find_joined_names(text, &mut found);
+                self.find_beside_initials(text, &mut found);
                 self.find_middle_names(text, &mut found);
                 index = self.read();
             }

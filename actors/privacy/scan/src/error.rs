@@ -54,6 +54,7 @@ impl Budget {
     }
 
     /// Takes units from it, or fails if it has too few.
+    #[inline]
     pub fn spend(&self, units: usize) -> Result<(), Error> {
         self.0.set(self.0.get().checked_sub(units).ok_or(Error::TooMuchWork)?);
         Ok(())

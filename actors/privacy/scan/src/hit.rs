@@ -51,6 +51,7 @@ pub struct Hit<'d> {
 
 impl<'d> Hit<'d> {
     /// Returns a hit with the usual rule of its basis.
+    #[inline]
     pub fn new(
         start: usize,
         end: usize,
@@ -77,16 +78,19 @@ impl<'d> Hit<'d> {
     }
 
     /// Returns the hit as made by another rule.
+    #[inline]
     pub fn by(self, rule: &'static str) -> Self {
         Self { rule, ..self }
     }
 
     /// Returns whether the Host wrote it, so that nothing is found inside it.
+    #[inline]
     pub fn is_shield(&self) -> bool {
         matches!(self.basis, Basis::Token | Basis::Mask)
     }
 
     /// Returns whether it is content that can't be read.
+    #[inline]
     pub fn is_binary(&self) -> bool {
         self.data_type.name == BINARY
     }
@@ -103,6 +107,7 @@ impl<'d> Hit<'d> {
     }
 
     /// Returns whether it is a postal address or a part of one.
+    #[inline]
     pub fn is_location(&self) -> bool {
         self.data_type.name == "LOCATION"
     }

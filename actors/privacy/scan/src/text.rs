@@ -91,6 +91,7 @@ impl<'d, 't> Scan<'d, 't> {
     }
 
     /// Finds what needs no key.
+    #[inline]
     fn forms(&mut self, classes: Classes, key: Key<'d>, name: &str, budget: &Budget) -> Result<(), Error> {
         if self.bytes.len() >= MIN_BYTES && !is_timestamp(self.bytes) {
             if may_have_literal(self.bytes, classes) {

@@ -20,6 +20,7 @@ async fn look_up(fixture: &Fixture, arguments: &Value, result: &Value) -> Answer
     let tokens = Vec::from_iter(tokens.map(|finding| finding.value.as_str()));
     let restored = fixture.privacy.restore(&data.scope, &tokens).await.unwrap();
     data.note_look_up(arguments.to_string().as_bytes(), &findings, &restored);
+    data.detector = data.look_up.detector(&data.detector);
     let tokens = parsed(&masked(&mut data, result, None, Action::Tokenize));
     let outcome = fixture.keep(&mut data).await;
 
@@ -139,4 +140,14 @@ async fn a_query_for_all_but_her_is_no_look_up() {
     let sql = format!("select last_name from m where id <> (select id from m where email = '{ADA}')");
     let answer = look_up(&fixture, &json!({ "sql": sql }), &json!({ "last_name": "Yeo" })).await;
     assert_eq!(answer.exported, None);
+}
+
+#[tokio::test]
+async fn her_street_is_erased_with_her_though_the_answer_has_her_representatives_address() {
+    let fixture = Fixture::new().await;
+    let result = json!([{ "Address": "12 Fore St", "RepEmail": "piet@example.org" }]);
+    let answer = look_up(&fixture, &json!({ "email": ADA }), &result).await;
+    fixture.erase(ADA).await.unwrap();
+    assert!(!fixture.reverses(SESSION, &answer.tokens[0]["Address"]).await);
+    assert!(fixture.reverses(SESSION, &answer.tokens[0]["RepEmail"]).await);
 }

@@ -559,3 +559,11 @@ async fn an_order_with_two_parties_is_reviewed_without_the_other() {
         assert!(!["Piet", "piet", "poor"].iter().any(|word| doubtful.contains(word)), "{doubtful}");
     }
 }
+
+#[tokio::test]
+async fn a_name_beside_two_roles_is_reviewed_whatever_the_key_of_its_number() {
+    let fixture = Fixture::new().await;
+    let payment = json!({ "last_name": "Byron", "payer_email": ADA, "receiver_email": "tom@example.org", "contact_phone": PHONE });
+    let export = fixture.exported(&payment, ADA, false).await.to_string();
+    assert!(export.contains("Byron") && export.contains(PHONE) && !export.contains("tom@"), "{export}");
+}

@@ -13,6 +13,8 @@ use crate::{
 
 /// A shorter number is as likely an amount or an id.
 const MIN_DIGITS: usize = 6;
+/// No list has a longer word.
+const MAX_WORD_BYTES: usize = 24;
 /// Names of people and places that are everyday words in prose or code.
 const EVERYDAY: &str = "april|art|august|bank|banks|bar|base|bath|bell|best|bill|black|block|blue|bond|book|box|branch|bridge|brown|can|\
     card|case|cash|center|chance|chase|child|church|city|close|code|cook|core|cross|dale|date|dawn|day|dean|doc|don|drew|early|east|else|\
@@ -60,6 +62,9 @@ const SHORT_WORDS: [&str; 19] = [
 
 /// Returns whether several words are those of a team, a label or a message, and no name: `Customer Success`, `Half Day`.
 pub fn is_ordinary_phrase(value: &str) -> bool {
+    if !value.contains(' ') {
+        return false;
+    }
     let mut common = 0;
     let mut names = 0;
     for word in value.split(' ') {
@@ -71,13 +76,13 @@ pub fn is_ordinary_phrase(value: &str) -> bool {
             return false;
         }
     }
-    value.contains(' ') && common >= names.max(1) && !is_stand_in(value)
+    common >= names.max(1) && !is_stand_in(value)
 }
 
 /// Returns whether a word is a common one that hardly anybody has for a name.
 pub fn is_common_word(word: &str) -> bool {
     static WORDS: LazyLock<AHashSet<&str>> = LazyLock::new(|| COMMON.split_ascii_whitespace().collect());
-    WORDS.contains(word.to_ascii_lowercase().as_str()) || is_business_word(word)
+    has(&WORDS, word) || is_business_word(word)
 }
 
 /// Returns whether one of several words is that of a team or a service: `Billing Worker`.
@@ -87,7 +92,7 @@ pub fn has_business_word(value: &str) -> bool {
 
 fn is_business_word(word: &str) -> bool {
     static WORDS: LazyLock<AHashSet<&str>> = LazyLock::new(|| BUSINESS.split_ascii_whitespace().collect());
-    WORDS.contains(word.to_ascii_lowercase().as_str())
+    has(&WORDS, word)
 }
 
 /// Returns whether another occurrence of a value, in any later result, is likely to mean the same.
@@ -105,12 +110,20 @@ pub fn is_distinctive(value: &str) -> bool {
 /// Returns whether a value has only words such as those of `Deleted User`.
 pub fn is_stand_in(value: &str) -> bool {
     static WORDS: LazyLock<AHashSet<&str>> = LazyLock::new(|| list(STAND_INS).collect());
-    value.split(' ').all(|word| WORDS.contains(word.to_ascii_lowercase().as_str()))
+    value.split(' ').all(|word| has(&WORDS, word))
 }
 
 /// Returns whether a name is also an everyday word.
 pub fn is_everyday(value: &str) -> bool {
     static WORDS: LazyLock<AHashSet<&str>> = LazyLock::new(|| list(EVERYDAY).collect());
-    let is_word = value.bytes().all(|byte| byte.is_ascii_alphabetic());
-    is_word && WORDS.contains(value.to_ascii_lowercase().as_str())
+    has(&WORDS, value)
+}
+
+/// Returns whether a list has a word, in any letter case.
+fn has(words: &AHashSet<&str>, word: &str) -> bool {
+    let mut buffer = [0; MAX_WORD_BYTES];
+    let Some(lower) = buffer.get_mut(..word.len()) else { return false };
+    lower.copy_from_slice(word.as_bytes());
+    lower.make_ascii_lowercase();
+    str::from_utf8(lower).is_ok_and(|lower| words.contains(lower))
 }

@@ -23,6 +23,7 @@ pub mod entries;
 pub mod everyday;
 pub mod file_names;
 pub mod given_names;
+pub mod handles;
 pub mod headers;
 pub mod joined;
 pub mod key_nouns;

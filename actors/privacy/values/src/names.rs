@@ -2,11 +2,10 @@
 
 use std::ops::Range;
 
-use aesp_decode::words::{is_letter_at, run_end, run_start};
 use aesp_records::{is_among, is_particle};
 use unicode_normalization::{UnicodeNormalization, char::is_combining_mark};
 
-use crate::{captions, couples, everyday, file_names::is_in_file_name, given_names, places, plausible};
+use crate::{captions, couples, everyday, given_names, places, plausible};
 
 #[rustfmt::skip]
 const TITLES: [&str; 29] = [
@@ -336,53 +335,6 @@ pub fn is_inverted_without_space(value: &str) -> bool {
         && plausible::full_name(&spaced)
         && !everyday::is_ordinary_phrase(&spaced)
         && is_sure()
-}
-
-/// Returns the words of ASCII that are made of two capitalised ones: `AnnTrewin`.
-pub fn joined_pairs(text: &str) -> impl Iterator<Item = [Range<usize>; 2]> {
-    const MAX_BYTES: usize = 24;
-    let bytes = text.as_bytes();
-    let is_small = |byte: u8| byte.is_ascii_lowercase();
-    let joints =
-        (1..bytes.len()).filter(move |at| bytes[*at].is_ascii_uppercase() && is_small(bytes[at - 1]));
-    joints.filter_map(move |joint| {
-        let start = run_start(bytes, joint, MAX_BYTES, is_small).checked_sub(1)?;
-        let end = run_end(bytes, joint + 1, is_small);
-        let is_whole = !is_letter_at(bytes, end) && (start == 0 || !is_letter_at(bytes, start - 1));
-        (bytes[start].is_ascii_uppercase() && is_whole).then_some([start..joint, joint..end])
-    })
-}
-
-/// Returns each way to divide the words in lower case that may be a handle or a login: `/in/anntrewin`, `user: anntrewin`.
-pub fn handle_pairs(text: &str) -> impl Iterator<Item = [Range<usize>; 2]> {
-    const LENGTHS: Range<usize> = 7..25;
-    const MIN_LETTERS: usize = 3;
-    let bytes = text.as_bytes();
-    let begins_word = move |at: &usize| {
-        let is_in_sentence = matches!(bytes[..*at], [.., b'A'..=b'Z' | b'a'..=b'z' | b',' | b'.', b' ']);
-        bytes[*at].is_ascii_lowercase()
-            && (*at == 0 || !is_letter_at(bytes, at - 1))
-            && (!is_in_sentence || is_in_file_name(&text[*at..]))
-    };
-    let words = (0..bytes.len())
-        .filter(begins_word)
-        .map(|start| start..run_end(bytes, start, |byte| byte.is_ascii_lowercase()));
-    let handles = words
-        .filter(|word| LENGTHS.contains(&word.len()) && !text[word.end..].starts_with(char::is_alphabetic));
-    handles.flat_map(|word| {
-        (word.start + MIN_LETTERS..=word.end - MIN_LETTERS)
-            .map(move |joint| [word.start..joint, joint..word.end])
-    })
-}
-
-/// Returns a full name, or else a name and the word before it, as one word in lower case: `anntrewin`.
-pub fn as_handle(before: &str, name: &str) -> Option<String> {
-    const MIN_LETTERS: usize = 8;
-    let (first, last) = name.split_once(' ').unwrap_or((before, name));
-    let is_word = |word: &str| word.len() > 1 && word.bytes().all(|byte| byte.is_ascii_alphabetic());
-    let is_telling =
-        || first.len() + last.len() >= MIN_LETTERS && [first, last].into_iter().any(everyday::is_distinctive);
-    (is_word(first) && is_word(last) && is_telling()).then(|| [first, last].concat().to_ascii_lowercase())
 }
 
 /// Returns a name without its accents, if it has any: `Jose`.

@@ -23,6 +23,8 @@ pub(super) fn is_long(value: &str) -> bool {
         && checksums::digits(value).len() >= 3
         && value.len() >= 5
         && !plausible::is_date(value)
+        // The object identifier of whoever issued a number.
+        && !value.starts_with("2.16.840.")
         && !plausible::is_package_version(value)
 }
 

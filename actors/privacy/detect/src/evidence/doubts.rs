@@ -221,7 +221,10 @@ impl<'d> Doubts<'d> {
     }
 
     fn takes_unlisted(&self, doubt: &Doubt<'d>) -> bool {
-        let Kind::Unlisted(candidate) = doubt.kind else { return false };
+        let Kind::Unlisted(candidate) = doubt.kind else {
+            return doubt.kind == Kind::LowerCase
+                && self.unlisted.get(&doubt.column).is_some_and(Tally::is_of_people);
+        };
         let is_personal = doubt.kind.counts_in(doubt.shows);
         self.unlisted.get(&doubt.column).is_some_and(|tally| tally.takes(candidate, is_personal))
     }
@@ -334,7 +337,7 @@ impl<'d> Evidence<'d> {
             shows: 0,
             may_be_addressee: false,
         };
-        if kind == Kind::AmongHidden {
+        if matches!(kind, Kind::AmongHidden | Kind::LowerCase) {
             return self.doubts.unsettled.push(doubt);
         }
         self.doubts.waiting.push(doubt);
@@ -429,7 +432,7 @@ impl<'d> Evidence<'d> {
                 self.accept(&doubt, rule_names::RECORD);
                 continue;
             }
-            if let Kind::Unlisted(_) = doubt.kind {
+            if let Kind::Unlisted(_) | Kind::LowerCase = doubt.kind {
                 if self.doubts.takes_unlisted(&doubt) {
                     self.accept(&doubt, rule_names::COLUMN);
                 }

@@ -208,6 +208,17 @@ impl<'d> Evidence<'d> {
                 self.untyped_number(scope, leaf)
             }
             (None, None) if unlisted::may_be_name(leaf.text) => self.unlisted(scope, leaf),
+            (None, None)
+                if leaf.form() == Form::Data && unlisted::may_be_lower_case_name(name(), leaf.text) =>
+            {
+                let person = &self.detector.rules.builtin.person;
+                self.doubt(
+                    scope,
+                    Hit::new(0, leaf.text.len(), person, ODD, Basis::Surroundings),
+                    Kind::LowerCase,
+                    leaf,
+                )
+            }
             (None, None) => {}
         }
     }

@@ -4,7 +4,7 @@ use std::ops::Range;
 
 use aesp_fingerprint::next_part;
 use aesp_scan::Budget;
-use aesp_values::{everyday, file_names::is_in_file_name, given_names::is_also_word, names};
+use aesp_values::{everyday, file_names::is_in_file_name, given_names::is_also_word, handles};
 
 use super::{PERSON, Remembered};
 use crate::Error;
@@ -66,13 +66,24 @@ impl Remembered {
 
     /// Reports two hidden names that are written as one word: `AnnTrewin`, `@anntrewin`.
     pub(super) fn find_joined_names(&self, text: &str, found: &mut impl FnMut(Range<usize>, &str)) {
-        for [first, second] in names::joined_pairs(text).chain(names::handle_pairs(text)) {
+        for [first, second] in handles::joined_pairs(text).chain(handles::pairs(text)) {
             let words = [&text[first.clone()], &text[second.clone()]];
             if words.into_iter().all(|word| self.is_hidden_name(word))
                 && (words.into_iter().any(everyday::is_distinctive) || is_in_file_name(&text[second.end..]))
             {
                 found(first, PERSON);
                 found(second, PERSON);
+            }
+        }
+    }
+
+    /// Reports a hidden name that a login joins with an initial: `atrewin`.
+    pub(super) fn find_beside_initials(&self, text: &str, found: &mut impl FnMut(Range<usize>, &str)) {
+        for name in handles::beside_initials(text) {
+            // With an `s`, it may be a plural.
+            let is_plural = text[name.end..].starts_with('s');
+            if !is_plural && self.read().is_person(self.key.step(0, &text[name.clone()])) {
+                found(name, PERSON);
             }
         }
     }

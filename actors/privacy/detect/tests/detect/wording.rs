@@ -1,5 +1,7 @@
 //! Labels, messages and calls, which are written as names and passwords are.
 
+use aesp_detect::{Detector, Hints, with_covered};
+
 use crate::{details::after, marked::check_texts};
 
 #[test]
@@ -71,4 +73,37 @@ fn a_house_with_an_article_is_no_sentence() {
     check_texts(&[
         "<table><tr><td>Born</td><td>«DATE_OF_BIRTH 3 Feb 1980»</td></tr><tr><td>Address</td><td>«LOCATION Chy an Mor»<br>«LOCATION Mousehole»</td></tr></table>",
     ]);
+}
+
+#[test]
+fn a_login_with_an_initial_is_masked_with_its_name() {
+    check_texts(&[
+        "first_name,last_name,username,home\n«PERSON Jago»,«PERSON Nankivell»,«PERSON jnankivell»,/home/«PERSON jnankivell»\n",
+    ]);
+}
+
+#[test]
+fn a_hidden_surname_stays_hidden_beside_an_initial() {
+    let later = after("id,last_name\n1,Nankivell\n2,Eason\n3,Trewin\n");
+    assert_eq!(later("user jnankivell logged in"), "user j[PERSON] logged in");
+    assert_eq!(later("/home/trewina/.profile"), "/home/[PERSON]a/.profile");
+    assert_eq!(later("reason: it is the wet season"), "reason: it is the wet season");
+}
+
+#[test]
+fn a_column_of_names_may_have_some_in_lower_case() {
+    check_texts(&[
+        "Child's name,Child's date of birth\n«PERSON Jago»,«DATE_OF_BIRTH 3/4/2019»\n«PERSON tjark»,«DATE_OF_BIRTH 4/5/2018»\nunknown,«DATE_OF_BIRTH 5/6/2017»\n«PERSON Kerensa»,«DATE_OF_BIRTH 5/6/2016»\n",
+        "branch name,email\nmain,«EMAIL_ADDRESS a@corp.de»\nHotfix,«EMAIL_ADDRESS b@corp.de»\n",
+    ]);
+}
+
+#[test]
+fn a_number_has_the_types_of_both_its_key_and_its_form() {
+    let types = |json: &str| {
+        let findings = Detector::builtin().scan(json.as_bytes(), &Hints::default()).unwrap();
+        Vec::from_iter(with_covered(&findings).map(|finding| finding.data_type.name.clone()))
+    };
+    assert_eq!(types(r#"{"tax_id":"536-90-4398"}"#), ["TAX_ID", "US_SSN"]);
+    assert_eq!(types(r#"{"ssn":"999-76-6866"}"#), ["US_ITIN", "US_SSN"]);
 }

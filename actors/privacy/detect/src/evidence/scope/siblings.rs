@@ -67,7 +67,10 @@ impl Siblings {
         let similar = self.last_person.filter(|(_, other)| outline.resembles(*other));
         // An entry may lack a value that those before and after it have.
         outline.singles |= similar.map_or(0, |(_, other)| other.singles);
-        self.last_person = Some((part, outline));
+        // A card or a number between two people is neither of them.
+        if outline.singles != 0 || self.last_person.is_none_or(|(_, last)| last.singles == 0) {
+            self.last_person = Some((part, outline));
+        }
         namesake.or(similar.map(|(part, _)| Earlier { part, has_own_key: true }))
     }
 }

@@ -1,0 +1,84 @@
+//! Names that are written as one word, as in a login or a profile's link.
+
+use std::ops::Range;
+
+use aesp_decode::words::{is_letter_at, run_end, run_start};
+
+use crate::{everyday, file_names::is_in_file_name};
+
+/// With one more letter, a shorter surname is often another word.
+const MIN_SURNAME_LETTERS: usize = 5;
+const MAX_LETTERS: usize = 24;
+/// A longer word is hardly a surname and one more letter by chance, also in a sentence.
+const MAX_DOUBTFUL_LETTERS: usize = 7;
+
+/// Returns the words of ASCII that are made of two capitalised ones: `AnnTrewin`.
+pub fn joined_pairs(text: &str) -> impl Iterator<Item = [Range<usize>; 2]> {
+    let bytes = text.as_bytes();
+    let is_small = |byte: u8| byte.is_ascii_lowercase();
+    let joints =
+        (1..bytes.len()).filter(move |at| bytes[*at].is_ascii_uppercase() && is_small(bytes[at - 1]));
+    joints.filter_map(move |joint| {
+        let start = run_start(bytes, joint, MAX_LETTERS, is_small).checked_sub(1)?;
+        let end = run_end(bytes, joint + 1, is_small);
+        let is_whole = !is_letter_at(bytes, end) && (start == 0 || !is_letter_at(bytes, start - 1));
+        (bytes[start].is_ascii_uppercase() && is_whole).then_some([start..joint, joint..end])
+    })
+}
+
+/// Returns the words of ASCII in lower case.
+fn lower_case_words(text: &str) -> impl Iterator<Item = Range<usize>> {
+    let bytes = text.as_bytes();
+    let begins_word =
+        move |at: &usize| bytes[*at].is_ascii_lowercase() && (*at == 0 || !is_letter_at(bytes, at - 1));
+    let words = (0..bytes.len())
+        .filter(begins_word)
+        .map(|start| start..run_end(bytes, start, |byte| byte.is_ascii_lowercase()));
+    words.filter(|word| word.len() <= MAX_LETTERS && !text[word.end..].starts_with(char::is_alphabetic))
+}
+
+fn is_in_sentence(text: &str, start: usize) -> bool {
+    matches!(text.as_bytes()[..start], [.., b'A'..=b'Z' | b'a'..=b'z' | b',' | b'.', b' '])
+        && !is_in_file_name(&text[start..])
+}
+
+/// Returns each way to divide the words in lower case that may be a handle or a login: `/in/anntrewin`, `user: anntrewin`.
+pub fn pairs(text: &str) -> impl Iterator<Item = [Range<usize>; 2]> {
+    const MIN_HALF: usize = 3;
+    let handles =
+        lower_case_words(text).filter(|word| word.len() > 2 * MIN_HALF && !is_in_sentence(text, word.start));
+    handles.flat_map(|word| {
+        (word.start + MIN_HALF..=word.end - MIN_HALF).map(move |joint| [word.start..joint, joint..word.end])
+    })
+}
+
+/// Returns what is a surname, if the words in lower case are logins with an initial: `atrewin`, `trewina`.
+pub fn beside_initials(text: &str) -> impl Iterator<Item = Range<usize>> {
+    let may_be_login = |word: &Range<usize>| {
+        word.len() > MIN_SURNAME_LETTERS
+            && (word.len() > MAX_DOUBTFUL_LETTERS || !is_in_sentence(text, word.start))
+            && !everyday::is_common_word(&text[word.clone()])
+    };
+    lower_case_words(text)
+        .filter(may_be_login)
+        .flat_map(|word| [word.start + 1..word.end, word.start..word.end - 1])
+}
+
+/// Returns a full name, or else a name and the word before it, as an initial and a surname in lower case: `atrewin`.
+pub fn with_initial(before: &str, name: &str) -> Option<String> {
+    let (first, last) = name.split_once(' ').unwrap_or((before, name));
+    let initial = first.chars().next().filter(char::is_ascii_alphabetic)?;
+    let is_surname = last.len() >= MIN_SURNAME_LETTERS && last.bytes().all(|byte| byte.is_ascii_alphabetic());
+    let login = is_surname.then(|| format!("{initial}{last}").to_ascii_lowercase())?;
+    (!everyday::is_common_word(&login) && everyday::is_distinctive(&login)).then_some(login)
+}
+
+/// Returns a full name, or else a name and the word before it, as one word in lower case: `anntrewin`.
+pub fn of_name(before: &str, name: &str) -> Option<String> {
+    const MIN_LETTERS: usize = 8;
+    let (first, last) = name.split_once(' ').unwrap_or((before, name));
+    let is_word = |word: &str| word.len() > 1 && word.bytes().all(|byte| byte.is_ascii_alphabetic());
+    let is_telling =
+        || first.len() + last.len() >= MIN_LETTERS && [first, last].into_iter().any(everyday::is_distinctive);
+    (is_word(first) && is_word(last) && is_telling()).then(|| [first, last].concat().to_ascii_lowercase())
+}
