@@ -23,8 +23,19 @@ const MIN_COMMON_NAMES: usize = 2;
 /// Words of a key that don't say whose name it is.
 const FILLERS: [&str; 8] = ["name", "names", "s", "full", "display", "printed", "text", "value"];
 /// Forms ask only for the given names of these.
-const RELATIVES: [&str; 9] =
-    ["child", "son", "daughter", "pupil", "dependent", "dependant", "husband", "wife", "sibling"];
+const RELATIVES: [&str; 11] = [
+    "child",
+    "children",
+    "kids",
+    "son",
+    "daughter",
+    "pupil",
+    "dependent",
+    "dependant",
+    "husband",
+    "wife",
+    "sibling",
+];
 /// Words for things that may stand for a person, if the values show it.
 const AMBIGUOUS_WORDS: [&str; 6] = ["agent", "provider", "account", "supplier", "courier", "host"];
 

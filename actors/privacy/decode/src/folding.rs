@@ -8,6 +8,7 @@ mod characters;
 mod escapes;
 mod highlights;
 mod letters;
+mod lookalikes;
 mod terminal;
 #[cfg(test)]
 mod tests;
@@ -233,6 +234,7 @@ fn escape(text: &[u8], at: usize) -> Option<Fold> {
     let rest = &text[at..];
     match rest[0] {
         b'\x1b' => terminal::sequence(rest),
+        b'\\' if escapes::is_in_path(text, at) => None,
         b'\\' => terminal::sequence(rest).or_else(|| escapes::backslash(rest)),
         b'%' => escapes::percent(rest),
         b'&' => escapes::repeated_reference(rest),

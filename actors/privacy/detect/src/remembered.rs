@@ -257,7 +257,7 @@ impl Remembered {
             if let Ok(Some((range, value))) = self.longest(&index, text, part.clone(), &budget) {
                 at = range.end;
                 joined.push(value.original);
-            } else if finding.data_type.name != "LOCATION" && text[part].contains(char::is_alphanumeric) {
+            } else if finding.data_type.name != "LOCATION" && !is_title_or_sign(&text[part]) {
                 return Vec::new();
             }
         }
@@ -393,6 +393,11 @@ impl Remembered {
         let mut hashes = previous.into_iter().chain(next).map(plain_hash);
         hashes.any(|hash| hash != own && index.is_person(hash))
     }
+}
+
+/// Returns whether a part of a name says nothing about whose it is.
+fn is_title_or_sign(part: &str) -> bool {
+    !part.contains(char::is_alphanumeric) || names::is_salutation(part)
 }
 
 fn padded_date(data_type: &DataType, value: &str) -> Option<String> {

@@ -4,6 +4,7 @@ use std::collections::HashMap;
 
 use aesp_detect::{Finding, REMEMBERED};
 use aesp_proto::PrincipalId;
+use aesp_values::names;
 
 use super::{NAME_PARTS, Owners, Ownership, is_address};
 
@@ -71,8 +72,11 @@ impl<'a> Record<'a> {
         }
         parts.rotate_left(1);
         let joined = || if let [whole] = self.name[..] { earlier.owners_of_parts(whole) } else { None };
+        let bare = names::bare(&name).unwrap_or(&name);
+        let spellings =
+            [Some(name.clone()), Some(parts.join(" ")), Some(bare.to_owned()), names::in_running_text(bare)];
         let ownership =
-            earlier.owners_of(&name).or_else(|| earlier.owners_of(&parts.join(" "))).or_else(joined)?;
+            spellings.iter().flatten().find_map(|spelling| earlier.owners_of(spelling)).or_else(joined)?;
         let is_hers = |detail: Ownership| detail.owners.iter().any(|owner| ownership.owners.contains(owner));
         // Her number may come back in another form.
         let details = self.places.iter().chain(&self.identifier);

@@ -443,3 +443,19 @@ async fn her_full_name_is_hers_also_if_others_had_its_parts_first() {
     fixture.erase("b3@example.org").await.unwrap();
     assert!(!fixture.reverses(SESSION, &order["ship_name"]).await);
 }
+
+#[tokio::test]
+async fn her_name_is_erased_also_with_a_title_or_an_initial() {
+    let fixture = Fixture::new().await;
+    let values = HiddenValues::default();
+    let row = json!({ "first_name": "Frank", "last_name": "Harris", "email": "frank@example.org" });
+    answer(&fixture, &values, &row, Action::Tokenize).await;
+    let mut tokens = Vec::new();
+    for name in ["Mr Frank Harris", "Frank J. Harris", "Dr. Frank Harris"] {
+        tokens.push(answer(&fixture, &values, &json!({ "customer_name": name }), Action::Tokenize).await);
+    }
+    fixture.erase("frank@example.org").await.unwrap();
+    for (at, later) in tokens.iter().enumerate() {
+        assert!(!fixture.reverses(SESSION, &later["customer_name"]).await, "{at}");
+    }
+}

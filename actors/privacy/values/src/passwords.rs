@@ -88,6 +88,9 @@ pub(crate) fn is_other_setting(value: &str) -> bool {
     is_range
         || lists_name_services(value)
         || is_rate(value)
+        // Where Docker mounts a secret, and how Compose escapes a command's `$`.
+        || value.starts_with("/run/secrets/")
+        || value.starts_with("$$(")
         || (value.starts_with("env(") && value.ends_with(')'))
 }
 

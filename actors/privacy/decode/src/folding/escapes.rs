@@ -2,7 +2,7 @@
 
 use unicode_normalization::char::compose;
 
-use super::Fold;
+use super::{Fold, lookalikes};
 use crate::words::{is_base64, run_end, run_start};
 
 /// A backslash is doubled with each level of quoting.
@@ -78,6 +78,14 @@ fn backslash_byte(text: &[u8]) -> Option<Byte> {
         b'2' | b'3' => byte(text, start, start + 3, 8),
         _ => None,
     }
+}
+
+/// Returns whether the backslash at an offset stands before a name that begins with `n`, `r` or `t`, and is no line break or tab.
+pub(super) fn is_in_path(text: &[u8], at: usize) -> bool {
+    let start = run_start(text, at, MAX_BACKSLASHES, |byte| byte == b'\\');
+    let count = backslashes(&text[start..]).unwrap_or(1);
+    matches!(text[start + count..], [b'n' | b'r' | b't', b'a'..=b'z' | b'.', ..])
+        && lookalikes::is_separator(text, start, count)
 }
 
 /// Reads the escape of a programming language or of Markdown.
@@ -165,7 +173,10 @@ pub(super) fn quoted_printable(text: &[u8], at: usize) -> Option<Fold> {
         [_, b'\r', b'\n', ..] => return is_soft_break(text, at).then_some(Fold::removal(3)),
         _ => {}
     }
-    let Some(fold) = quoted_utf8(rest) else { return quoted_latin_letter(text, at) };
+    let Some(fold) = quoted_utf8(rest) else {
+        let letter = quoted_latin_letter(text, at)?;
+        return (!lookalikes::is_assignment(text, at)).then_some(letter);
+    };
     let after = &rest[fold.length..rest.len().min(fold.length + NEIGHBOUR_BYTES)];
     let is_likely = match fold.plain? {
         '@' => after.first().is_some_and(u8::is_ascii_alphabetic),

@@ -21,6 +21,8 @@ use super::{
 use crate::DataType;
 
 const EXPIRY_WORDS: [&str; 7] = ["exp", "expiry", "expiration", "expires", "expdate", "valid", "ablaufdatum"];
+const MONTHS: [&str; 12] =
+    ["jan", "feb", "mar", "apr", "may", "jun", "jul", "aug", "sep", "oct", "nov", "dec"];
 const SECURITY_KEYS: [&str; 5] = ["cid", "prüfnummer", "prüfziffer", "sicherheitscode", "cryptogramme"];
 const SECURITY_WORDS: [&str; 5] = ["sec", "security", "verification", "card", "cc"];
 /// Keys that mean something of their own, and that queries also give to any column.
@@ -30,7 +32,7 @@ const ALIASES: [&str; 4] = ["label", "value", "key", "item"];
 #[inline]
 pub(super) fn is_expiry(name: &str, value: &str) -> bool {
     ("1/29".len()..="12 / 2029".len()).contains(&value.len())
-        && value.starts_with(|first: char| first.is_ascii_digit())
+        && value.ends_with(|last: char| last.is_ascii_digit())
         && is_month(value)
         && words(name).any(|word| is_among(&EXPIRY_WORDS, word))
 }
@@ -39,7 +41,8 @@ fn is_month(value: &str) -> bool {
     let halves = value.split_once(['/', '-']).or_else(|| value.split_at_checked(2));
     let Some((one, other)) = halves else { return false };
     let (month, year) = if one.len() == "2029".len() { (other, one) } else { (one, other) };
-    matches!(month.trim().parse::<u8>(), Ok(1..=12))
+    // A spreadsheet makes `Dec-29` of `12/29`.
+    (matches!(month.trim().parse::<u8>(), Ok(1..=12)) || is_among(&MONTHS, month))
         && matches!(year.trim().parse::<u16>(), Ok(10..=99 | 2000..=2099))
 }
 

@@ -346,7 +346,11 @@ impl<'d> Evidence<'d> {
 
     /// Notes a value that may be a person's name, though its key has no type.
     fn unlisted(&mut self, scope: &Scope<'d>, leaf: &Leaf<'_>) {
-        if scope.holds_names && scope.attribute == 0 && plausible::full_name(leaf.text) {
+        let is_name = || {
+            plausible::full_name(leaf.text)
+                || (given_names::has_given_name(leaf.text) && plausible::name(leaf.text))
+        };
+        if scope.holds_names && scope.attribute == 0 && is_name() {
             let person = &self.detector.rules.builtin.person;
             let hit = Hit::new(0, leaf.text.len(), person, unlisted::CONFIDENCE, Basis::Surroundings);
             return self.doubt(scope, hit, Kind::FullName, leaf);

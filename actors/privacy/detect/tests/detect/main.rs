@@ -29,6 +29,7 @@ mod escaped_labels;
 mod escaped_quotes;
 mod every_format;
 mod exports;
+mod false_escapes;
 mod files;
 mod filled_forms;
 mod folded_lines;

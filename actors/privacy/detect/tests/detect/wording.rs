@@ -107,3 +107,24 @@ fn a_number_has_the_types_of_both_its_key_and_its_form() {
     assert_eq!(types(r#"{"tax_id":"536-90-4398"}"#), ["TAX_ID", "US_SSN"]);
     assert_eq!(types(r#"{"ssn":"999-76-6866"}"#), ["US_ITIN", "US_SSN"]);
 }
+
+#[test]
+fn a_spreadsheet_writes_an_expiry_with_its_months_name() {
+    check_texts(&["card_number,expiry\n«CREDIT_CARD 4111111111111111»,«CARD_EXPIRY Dec-29»\n"]);
+}
+
+#[test]
+fn children_may_have_only_their_given_names() {
+    check_texts(&[
+        "{\"email\":\"«EMAIL_ADDRESS tq@example.org»\",\"children\":[\"«PERSON Emma»\",\"«PERSON Oliver»\"]}",
+        "E-mail Address,Children\n«EMAIL_ADDRESS tq@example.org»,«PERSON Emma»\n",
+    ]);
+}
+
+#[test]
+fn the_place_of_a_secret_is_no_password() {
+    check_texts(&[
+        "DATABASE_PASSWORD=/run/secrets/db-password\n",
+        "test: ['CMD-SHELL', 'mysqladmin ping --password=\"$$(cat /run/secrets/db-password)\" --silent']\n",
+    ]);
+}
