@@ -10,7 +10,7 @@ use super::{
     Candidate, shape,
     slice::Slice,
     spaced::Kind,
-    table::{Cell, Row, Table},
+    table::{Cell, Row, SAMPLE_ROWS, Table},
 };
 
 const MAX_WIDTH: usize = 16;
@@ -53,11 +53,15 @@ pub(super) fn read<'t>(candidate: &Candidate<'t, '_>) -> Option<Table<'t>> {
     waiting.drain(..width);
     while let Some(next) = next_row(&mut waiting, anchor, width) {
         table.rows.push(next);
+        if table.rows.len() == SAMPLE_ROWS && !table.holds_data(candidate.vocabulary) {
+            return None;
+        }
         waiting.extend(lines.by_ref().take(2 * MAX_WIDTH - waiting.len()));
     }
     // A page's form may stand above an address.
     let is_full = table.rows.len() > 1 || table.rows.first()?.cells.len() == width;
-    (is_full && table.holds_data(candidate.vocabulary)).then_some(table)
+    let is_confirmed = table.rows.len() >= SAMPLE_ROWS || table.holds_data(candidate.vocabulary);
+    (is_full && is_confirmed).then_some(table)
 }
 
 fn is_heading(line: &str) -> bool {

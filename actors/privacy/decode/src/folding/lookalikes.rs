@@ -43,9 +43,18 @@ pub(super) fn is_separator(text: &[u8], at: usize, count: usize) -> bool {
     }
     let start = run_start(text, at, REACH, |byte| byte > b' ' && !b"\"',;|".contains(&byte));
     let path = &text[start..at];
-    let Some(colon) = path.windows(2).position(|pair| pair == b":\\") else { return false };
-    let has_drive =
-        matches!(path[..colon], [b'A'..=b'Z' | b'a'..=b'z'] | [.., b'=' | b'(' | b'[' | b'>', b'A'..=b'Z']);
+    if matches!(path, [b'A'..=b'Z', b':']) {
+        return true;
+    }
     // In a quoted string, a path's own backslashes are doubled, and that of a line break isn't.
-    has_drive && path[colon + 1..].iter().take_while(|byte| **byte == b'\\').count() == count
+    let mut runs = path.chunk_by(|one, next| (*one == b'\\') == (*next == b'\\')).rev();
+    let [Some(folder), Some(separator)] = [runs.next(), runs.next()] else { return false };
+    // No language has an escape such as `\share`.
+    let is_no_escape = matches!(folder, [first, b'a'..=b'z', ..] if first.is_ascii_alphabetic() && !b"nrtux".contains(first));
+    separator.len() == count && (is_no_escape || has_drive(path))
+}
+
+fn has_drive(path: &[u8]) -> bool {
+    let Some(colon) = path.windows(2).position(|pair| pair == b":\\") else { return false };
+    matches!(path[..colon], [b'A'..=b'Z' | b'a'..=b'z'] | [.., b'=' | b'(' | b'[' | b'>', b'A'..=b'Z'])
 }

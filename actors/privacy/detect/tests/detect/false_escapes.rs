@@ -20,6 +20,8 @@ fn two_initials_after_a_key_are_no_quoted_printable() {
 fn a_name_may_follow_a_backslash() {
     check_texts(&[
         "C:\\Users\\«EMAIL_ADDRESS nancy@example.org»\\Desktop",
+        "\\\\server\\share\\«EMAIL_ADDRESS nancy@example.org»",
+        "C:\\Program Files\\App\\«EMAIL_ADDRESS nancy@example.org»",
         "AzureAD\\«EMAIL_ADDRESS rob@example.org» signed in",
         "path = 'C:\\\\Users\\\\«EMAIL_ADDRESS tom@example.org»'",
         "'C:\\\\tmp\\n«EMAIL_ADDRESS ada@example.org»'",
