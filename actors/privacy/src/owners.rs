@@ -104,6 +104,7 @@ impl Owners {
             }
             let main = main.filter(|main| main.record == party.record);
             let name = whole_name(names_of(&party.members));
+            let endings = file_names::subjects(keys, raw, party);
             for (member, mut ownership) in party.ownerships() {
                 // A chunk of a stream may have only a part of a record.
                 if member.finding.is_of_one_person && !look_up.is_streamed {
@@ -127,7 +128,9 @@ impl Owners {
                         ownership.add_owner(*subject);
                     }
                 }
-                ownership.erase_with_endings(keys, raw, member.finding);
+                let own_endings = file_names::endings(keys, raw, member.finding);
+                let erasers = if is_address(member.finding) { &own_endings } else { &endings };
+                erasers.iter().for_each(|subject| ownership.add_eraser(*subject));
                 owners.values.insert(FindingKey::of(member.finding), ownership);
             }
             if party.owns_record(raw) {

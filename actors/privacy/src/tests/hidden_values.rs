@@ -459,3 +459,15 @@ async fn her_name_is_erased_also_with_a_title_or_an_initial() {
         assert!(!fixture.reverses(SESSION, &later["customer_name"]).await, "{at}");
     }
 }
+
+#[tokio::test]
+async fn her_folder_is_erased_though_a_file_in_it_has_her_address_after_a_date() {
+    let fixture = Fixture::new().await;
+    let values = HiddenValues::default();
+    answer(&fixture, &values, &customer(), Action::Tokenize).await;
+    let tree =
+        json!([{ "name": "Oldenkamp, Marit", "children": [{ "name": "2024-01-05_marit@example.org.txt" }] }]);
+    let tokens = answer(&fixture, &values, &tree, Action::Tokenize).await;
+    fixture.erase("marit@example.org").await.unwrap();
+    assert!(!fixture.reverses(SESSION, &tokens[0]["name"]).await);
+}

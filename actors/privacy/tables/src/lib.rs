@@ -11,6 +11,7 @@ mod glimpse;
 mod grid;
 mod headless;
 mod html_rows;
+mod inner_header;
 mod keyed_row;
 mod latex;
 mod lines;
@@ -204,10 +205,28 @@ fn read_lines<'t>(
             read_to = table.span().end;
             previous = "";
             above = None;
-            if series::has_counts(&table, input.text) || table.emit(input.text, input.vocabulary, records) {
-                ranges.push(table.span());
-            }
+            emit(table, input, records, &mut ranges);
         }
     }
     ranges
+}
+
+/// Adds the records of a table and of those inside it, and the ranges of those that have any.
+fn emit<'t>(
+    mut table: Table<'t>,
+    input: Input<'t, '_>,
+    records: &mut Records<'t>,
+    ranges: &mut Vec<Range<usize>>,
+) {
+    let mut tables = inner_header::split(&mut table, input.vocabulary);
+    if !tables.is_empty() && inner_header::has_only_labels(&table) {
+        inner_header::emit_labels(&table, records);
+    } else {
+        tables.insert(0, table);
+    }
+    for table in tables {
+        if series::has_counts(&table, input.text) || table.emit(input.text, input.vocabulary, records) {
+            ranges.push(table.span());
+        }
+    }
 }

@@ -153,3 +153,26 @@ pub fn is_mixed_and_no_name(word: &str) -> bool {
     let lower = word.to_ascii_lowercase();
     is_mixed(word) && plausible::has_digit(word) && !NAMES.iter().any(|name| lower.contains(name))
 }
+
+/// Returns whether a word under `pass` or `pw` may be a password.
+pub fn is_word_under_pass(key: &str, value: &Leaf<'_>) -> bool {
+    is_among(&["pass", "pw"], key)
+        && value.form() == Form::Data
+        && value.text.len() >= "admin".len()
+        && value.text.trim_end_matches('=').bytes().all(|byte| byte.is_ascii_alphabetic())
+        && !is_among(
+            &["passed", "failed", "skipped", "pending", "error", "false", "first", "final"],
+            value.text,
+        )
+        && plausible::password(value.text)
+}
+
+/// Returns whether a word is the password of an environment variable such as `WIFI_PASS`. Shorter ones are flags and counts.
+pub fn is_in_variable(key: &str, value: &Leaf<'_>) -> bool {
+    (key.ends_with("_PW") || key.ends_with("_PASS"))
+        && !key.contains(char::is_lowercase)
+        && value.form() == Form::Data
+        && value.text.len() >= "changeit".len()
+        && value.text.bytes().all(|byte| byte.is_ascii_alphanumeric())
+        && plausible::password(value.text)
+}

@@ -161,7 +161,13 @@ impl<'d> Evidence<'d> {
             (None, Some(rule)) if key.is_joined && may_hold(rule, leaf.text) => {
                 self.unusual(scope, key, rule, leaf)
             }
-            (None, Some(rule)) if rule.data_type.is_secret() && is_word_under_pass(name(), leaf) => {
+            (None, Some(rule)) if rule.data_type.is_secret() && passwords::is_in_variable(name(), leaf) => {
+                let hit = Hit::new(0, leaf.text.len(), &rule.data_type, ODD, Basis::Surroundings);
+                self.scratch.push(hit.by(rule_names::KEY))
+            }
+            (None, Some(rule))
+                if rule.data_type.is_secret() && passwords::is_word_under_pass(name(), leaf) =>
+            {
                 self.doubt_whole(scope, rule, Kind::Password, leaf)
             }
             (None, Some(rule))
@@ -448,18 +454,6 @@ impl<'d> Evidence<'d> {
             self.doubts.count_finding(scope.column, hit.data_type);
         }
     }
-}
-
-fn is_word_under_pass(key: &str, value: &Leaf<'_>) -> bool {
-    is_among(&["pass", "pw"], key)
-        && value.form() == Form::Data
-        && value.text.len() >= "admin".len()
-        && value.text.trim_end_matches('=').bytes().all(|byte| byte.is_ascii_alphabetic())
-        && !is_among(
-            &["passed", "failed", "skipped", "pending", "error", "false", "first", "final"],
-            value.text,
-        )
-        && plausible::password(value.text)
 }
 
 fn is_address_of_one_word(rule: &Rule, value: &Leaf<'_>) -> bool {

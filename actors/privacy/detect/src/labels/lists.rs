@@ -13,8 +13,8 @@ use super::{Label, Labels, Scope};
 use crate::evidence::short_forms;
 
 const MAX_COLUMNS: usize = 2_048;
-/// How many rows above a sheet's headings may be empty or hold a title.
-pub(super) const MAX_TITLE_ROWS: usize = 3;
+/// How many rows above a sheet's headings may be empty, or hold a title or a label with its value.
+pub(super) const MAX_TITLE_ROWS: usize = 6;
 const MAX_HEADING_DIGITS: usize = 2;
 /// How many ids may stand before a pair in a row.
 const MAX_IDS: usize = 3;
@@ -45,6 +45,8 @@ pub(super) struct Items<'d> {
     /// How many begin with any identifier.
     named_rows: usize,
     pairs: Vec<Pair<'d>>,
+    /// Those of them that stand above the headings.
+    pairs_above: usize,
     /// The two cells of its first rows, which may be a form's. A wider row has empty ones.
     short_rows: Vec<[String; 2]>,
     /// The lists that begin with a key, if the document has said that its lists are columns.
@@ -119,7 +121,18 @@ impl<'d> Items<'d> {
             && self.rows == 0
             && (self.first_row.len() == 1 || is_padded_title(&self.first_row))
             && item.items.length > 1;
-        if self.second_row > 0 && !follows_title {
+        let follows_labels = self.length <= MAX_TITLE_ROWS + 1
+            && item.items.length > 2
+            && item.items.labels.iter().all(is_heading)
+            && item.items.labels.iter().filter(|label| is_field(label)).count() > 1
+            && self.first_row.iter().skip(2).all(|label| label.text.is_empty());
+        if follows_labels {
+            self.rows = 0;
+            self.keyed_rows = 0;
+            self.named_rows = 0;
+            self.pairs_above = self.pairs.len();
+        }
+        if self.second_row > 0 && !follows_title && !follows_labels {
             self.rows += 1;
             self.keyed_rows += usize::from(is_field(first_cell));
             // Rails logs these among a statement's parameters.
@@ -199,6 +212,7 @@ impl<'d> Items<'d> {
     pub(super) fn close(&mut self, keys: &Keys, member: usize, found: &mut Labels<'d>) {
         let mut rows = self.short_rows.iter().map(|[label, value]| [label.as_str(), value.as_str()]);
         if self.has_headings() && !short_forms::is_form(keys, &mut rows) {
+            self.pairs.drain(..self.pairs_above).for_each(|pair| found.add_pair(pair.label, [pair.value]));
             let headings = take(&mut self.first_row);
             match self.nested_rows {
                 Some(rows) if self.length == 2 => found.add_table(headings, 0, [rows]),

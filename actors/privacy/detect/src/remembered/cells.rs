@@ -22,7 +22,7 @@ const MAX_BYTES: usize = 128;
 /// A house number that a comma sets off equals too many counts.
 const MAX_HOUSE_BYTES: usize = 3;
 /// What stands between the two halves of a name.
-const GAPS: [&str; 4] = [", ", ",", " ", "_"];
+const GAPS: [&str; 5] = [", ", ",", " ", "_", "+"];
 /// So many cells show a column's type, as the lines of context in a diff do.
 const ENOUGH_CELLS: usize = 3;
 /// How far the cells of a row lie apart at most, if each has a line.

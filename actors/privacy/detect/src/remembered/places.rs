@@ -68,7 +68,7 @@ fn town_in_line(
 fn words(text: &str, range: Range<usize>) -> Vec<Range<usize>> {
     let is_in_word = |sign: char| sign.is_alphanumeric() || sign == '-';
     let mut words = Vec::new();
-    let mut rest = &text[range.clone()];
+    let mut rest = text[range.clone()].strip_prefix(" (").unwrap_or(&text[range.clone()]);
     loop {
         rest = rest.trim_start_matches([',', ' ', '\r', '\n']);
         let start = range.end - rest.len();

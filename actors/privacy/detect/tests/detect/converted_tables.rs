@@ -1,5 +1,7 @@
 //! Tables that a converter has flattened, nested or divided.
 
+use aesp_detect::{Detector, Hints};
+
 use crate::marked::check_texts;
 
 #[test]
@@ -79,4 +81,21 @@ fn a_sentence_in_capitals_is_no_header() {
     check_texts(&[
         "THIS SOFTWARE IS PROVIDED BY THE COPYRIGHT HOLDERS AND CONTRIBUTORS\n\"AS IS\" AND ANY EXPRESS OR IMPLIED WARRANTIES, INCLUDING, BUT NOT\nLIMITED TO, THE IMPLIED WARRANTIES OF MERCHANTABILITY AND FITNESS FOR\n",
     ]);
+}
+
+#[test]
+fn a_link_to_a_number_leaves_its_row_one_record() {
+    let row = |name: &str, day: u8| {
+        format!(
+            r#"<tr><td>{name}</td><td><a href="tel:0770090501{day}">07700 90501{day}</a></td><td>1981-04-1{day}</td></tr>"#
+        )
+    };
+    let table = format!(
+        "<table><tr><th>Full name</th><th>Phone</th><th>DOB</th></tr>{}{}</table>",
+        row("Ann Trew", 1),
+        row("Ife Ilori", 2)
+    );
+    let findings = Detector::builtin().scan_text(&table, &Hints::default()).unwrap();
+    let rows = findings.chunk_by(|one, next| one.record == next.record);
+    assert_eq!(Vec::from_iter(rows.map(<[_]>::len)), [4, 4]);
 }

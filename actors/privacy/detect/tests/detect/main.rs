@@ -77,6 +77,7 @@ mod rendering;
 mod rules;
 mod sensitive_outputs;
 mod services;
+mod sheets_with_labels;
 mod short_forms;
 mod short_rows;
 mod signs_in_headings;

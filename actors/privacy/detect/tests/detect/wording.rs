@@ -128,3 +128,17 @@ fn the_place_of_a_secret_is_no_password() {
         "test: ['CMD-SHELL', 'mysqladmin ping --password=\"$$(cat /run/secrets/db-password)\" --silent']\n",
     ]);
 }
+
+#[test]
+fn a_variable_for_a_password_may_have_a_plain_word() {
+    check_texts(&[
+        "PIHOLE_PW=«PASSWORD changeit»\nWIFI_PASS=«PASSWORD 48151623»\nLINT_PASS=true\nMUST_PASS=disabled\n",
+    ]);
+}
+
+#[test]
+fn a_plus_joins_a_hidden_name_and_brackets_hold_a_hidden_postcode() {
+    let later = after("first_name,last_name,street,zip\nTamsin,Brown,1 Infinite Loop,95014\n");
+    assert_eq!(later("GET /search?q=Tamsin+Brown"), "GET /search?q=[PERSON]+[PERSON]");
+    assert_eq!(later("Left at 1 Infinite Loop (95014)."), "Left at [LOCATION] ([LOCATION]).");
+}

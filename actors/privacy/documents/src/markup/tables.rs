@@ -178,6 +178,7 @@ impl<'t> Table<'_, 't, '_> {
         if let Some(headings) = self.resumed_headings(top) {
             self.read_rows(top, headings, rows);
         } else if let Some(position) = self.lower_header(rows) {
+            self.read_labelled(&rows[..position]);
             self.read_columns(&rows[position], &rows[position + 1..]);
         } else if self.heads_columns(top, below) && !self.is_form(rows) {
             self.read_columns(top, below);
@@ -186,11 +187,12 @@ impl<'t> Table<'_, 't, '_> {
         }
     }
 
-    /// Returns the row of headings below rows that have only a title, or a sheet's letters and numbers.
+    /// Returns the row of headings below rows that have only a title, a label with its value, or a sheet's letters and numbers.
     fn lower_header(&self, rows: &[Row]) -> Option<usize> {
         let has_digit = |cell: &Cell| self.key(cell).is_some_and(|key| key.contains(char::is_numeric));
         let is_named = |cell: &&Cell| !has_digit(cell) && self.key(cell).is_some_and(|key| key.len() > 2);
-        let is_full = |row: &Row| row.cells.iter().filter(is_named).nth(1).is_some();
+        let is_full =
+            |row: &Row| row.cells.iter().filter(is_named).nth(1).is_some() && !self.is_labelled_value(row);
         let position = rows.iter().take(MAX_TITLE_ROWS + 1).position(is_full)?;
         let cells = &rows[position].cells;
         let has_keys = cells.windows(2).any(|pair| pair.iter().all(|cell| self.is_known(cell)));
@@ -198,6 +200,13 @@ impl<'t> Table<'_, 't, '_> {
             .iter()
             .any(|row| row.is_header() && row.cells.iter().any(|cell| self.is_known(cell)));
         (position > 0 && has_keys && !has_keys_above && !cells[1..].iter().any(has_digit)).then_some(position)
+    }
+
+    /// Returns whether a row of a wider sheet has only a label and its value.
+    fn is_labelled_value(&self, row: &Row) -> bool {
+        let has_two_texts = row.cells.iter().filter(|cell| self.key(cell).is_some()).count() == 2;
+        has_two_texts
+            && (self.ends_with_colon(&row.cells[0]) || (row.cells.len() > 2 && !self.is_known(&row.cells[1])))
     }
 
     fn key(&self, cell: &Cell) -> Option<Cow<'t, str>> {

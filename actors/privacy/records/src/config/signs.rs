@@ -32,6 +32,8 @@ pub(super) fn head<'t>(input: Input<'t, '_>, sign: usize) -> Option<Head<'t>> {
         }
         b'Y' => commands::bare_sql_password(input, sign),
         b'\n' => commands::directive(Input { start: sign + 1, ..input }),
+        // A link's number is found by its scheme. As a label, that would take the rest of the line into its record.
+        b':' if input.text[..sign].ends_with("href=\"tel") => None,
         _ => Head::around(input, sign),
     }
 }
