@@ -282,8 +282,12 @@ impl<'d> Evidence<'d> {
         } else if hit.is_certain && hit.basis == Basis::Form && whole_number(value).is_some() {
             self.respelled.push((hit.data_type, value.into()));
         }
-        if hit.rule == rule_names::KEY && Arc::ptr_eq(hit.data_type, &self.detector.rules.builtin.person) {
-            self.note_half_of_name(value);
+        if Arc::ptr_eq(hit.data_type, &self.detector.rules.builtin.person) {
+            if hit.rule == rule_names::KEY {
+                self.note_half_of_name(value);
+            } else if hit.is_certain && value.contains(' ') {
+                self.note_logins(value);
+            }
         }
         self.hits.push((leaf, hit));
     }
@@ -297,12 +301,16 @@ impl<'d> Evidence<'d> {
             self.respelled
                 .push((&self.detector.rules.builtin.person, format!("{} {half}", self.latest_name)));
         }
-        // A login or a profile's link in the same record may join them.
+        self.note_logins(half);
+        half.clone_into(&mut self.latest_name);
+    }
+
+    /// A login or a profile's link in the same record may join the words of a name.
+    fn note_logins(&mut self, name: &str) {
         let logins =
-            [handles::of_name(&self.latest_name, half), handles::with_initial(&self.latest_name, half)];
+            [handles::of_name(&self.latest_name, name), handles::with_initial(&self.latest_name, name)];
         self.respelled
             .extend(logins.into_iter().flatten().map(|login| (&self.detector.rules.builtin.person, login)));
-        half.clone_into(&mut self.latest_name);
     }
 
     /// Has a value sought in the rest of the document.

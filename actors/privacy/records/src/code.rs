@@ -1,5 +1,6 @@
 //! Source code, and the literals of programming languages amid other text.
 
+mod aliases;
 mod language;
 mod lines;
 mod literal;

@@ -91,6 +91,7 @@ pub(crate) fn is_other_setting(value: &str) -> bool {
         // Where Docker mounts a secret, and how Compose escapes a command's `$`.
         || value.starts_with("/run/secrets/")
         || value.starts_with("$$(")
+        || plausible::is_path_of_secret(value)
         || (value.starts_with("env(") && value.ends_with(')'))
 }
 

@@ -436,6 +436,11 @@ fn is_route(value: &str) -> bool {
     })
 }
 
+/// Returns whether a value says where a store keeps a secret: `/prod/db/password`.
+pub(crate) fn is_path_of_secret(value: &str) -> bool {
+    is_route(value) && value.rsplit('/').next().is_some_and(is_secret_name)
+}
+
 /// For `secrets`, under which Compose and CI files list the names of secrets.
 pub fn secret_not_name(value: &str) -> bool {
     let is_numbered_name = value.contains(['_', '-', '.']) && !value.contains(char::is_uppercase);

@@ -21,7 +21,7 @@ pub(super) fn is_kind(name: &str) -> bool {
 #[inline]
 pub(super) fn shown_by(name: &str, text: &str) -> u32 {
     match (name, text) {
-        ("object", "customer" | "user" | "person") => NAMES_PERSON,
+        ("object", "customer" | "user" | "person" | "card") => NAMES_PERSON,
         ("@type" | "__typename", "Person" | "Customer" | "Contact") => NAMES_PERSON,
         ("type", "Contact" | "Lead") => PERSON_TYPE,
         _ => 0,

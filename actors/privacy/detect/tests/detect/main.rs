@@ -21,6 +21,7 @@ mod damaged_rows;
 mod dates;
 mod declarations;
 mod decorated;
+mod defaults;
 mod details;
 mod dumps;
 mod enclosed;

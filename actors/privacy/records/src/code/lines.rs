@@ -2,7 +2,7 @@
 
 use aesp_record_model::bytes::{is_word_byte, run_end};
 
-use super::{Language, unpacking::is_unpacking};
+use super::{Language, aliases::is_named_string, unpacking::is_unpacking};
 
 /// How much of a line's beginning is looked at.
 const HEAD_BYTES: usize = 200;
@@ -77,6 +77,7 @@ fn by_first_sign(line: &str, last: u8) -> Line {
         {
             CODE
         }
+        [b'\'', ..] if is_named_string(line) => Line::Code(Language::Sql),
         [b'"' | b'\'', ..] => Line::Member,
         [b'}', ..] if line.contains("else") || line.contains("catch") || line.ends_with(");") => CODE,
         [b'.' | b'@', b'A'..=b'z', ..] if matches!(last, b')' | b';' | b'(') && line.contains('(') => CODE,

@@ -23,7 +23,7 @@ use self::{
     constants::{Next, is_constant, is_telling, next},
 };
 use super::{
-    Language,
+    Language, aliases,
     lines::{Line, classify},
     nesting::Nesting,
     tokens::{Kind, Token, Tokens},
@@ -34,6 +34,8 @@ use crate::option_key;
 /// A longer string is no key.
 const MAX_KEY_BYTES: usize = 64;
 const MAX_NAME_BYTES: usize = 128;
+/// In round brackets, a line that begins with one of these continues Python's expression.
+const CONTINUING_WORDS: [&[u8]; 3] = [b"or ", b"if ", b"else "];
 
 /// A part of source code that is no code.
 pub(crate) struct Passage {
@@ -100,6 +102,8 @@ enum Items {
     Connection,
     /// A message and the key that signs it.
     Signature,
+    /// An option's name, and its default after so many commas.
+    Option(usize),
     /// Keys and values in turns.
     Pairs,
     /// The key of a subscript.
@@ -207,7 +211,10 @@ impl<'t> Reader<'t, '_, '_> {
         let expects_value = clause.key().is_some()
             && (!self.outer.is_empty() || !bytes[..next_line].trim_ascii_end().ends_with(b":"));
         let is_blank = matches!(first, [b'\r' | b'\n', ..]);
-        if is_blank || !(expects_value || matches!(first, [b'?' | b':' | b'|' | b'.', ..])) {
+        let is_in_expression = self.frame.closer == b')'
+            && (clause.length == 0 || CONTINUING_WORDS.iter().any(|word| first.starts_with(word)));
+        let goes_on = is_in_expression || matches!(first, [b'?' | b':' | b'|' | b'.', ..]);
+        if is_blank || !(expects_value || goes_on) {
             self.frame.end_statement();
         }
         // A paragraph of a file is a record of its own.
@@ -298,6 +305,12 @@ impl<'t> Reader<'t, '_, '_> {
         let role = if is_docstring { Role::Documentation } else { Role::Text };
         self.passages.push(Passage { range: token.inside.clone(), role });
         let quote = text.as_bytes()[token.inside.start - 1];
+        if self.language == Language::Sql && quote == b'\'' && self.frame.clause.key().is_none() {
+            let alias = aliases::alias(&text[token.end..]);
+            if alias.is_some_and(|alias| self.input.vocabulary.is_field(alias)) {
+                self.add(alias, token.inside.clone(), escapes);
+            }
+        }
         let may_be_value = self.frame.clause.key().is_some() || self.frame.items == Items::Values;
         if may_be_value
             && !aesp_record_model::words::ends_with_binding(&text[..token.start])
@@ -388,10 +401,13 @@ impl<'t> Reader<'t, '_, '_> {
             Items::Unknown if frame.commas == 1 && frame.closer != b']' && key.is_some_and(passes_secret) => {
                 Clause::of(key)
             }
+            Items::Option(commas) if frame.commas == commas => {
+                Clause::of(frame.subject.or(key.filter(|key| knows(key))))
+            }
             Items::Pairs if frame.commas % 2 == 1 => Clause::of(key),
             _ => Clause::default(),
         };
-        if frame.commas == 1 && key.is_some_and(knows) {
+        if (frame.commas == 1 || matches!(frame.items, Items::Option(_))) && key.is_some_and(knows) {
             frame.subject = key;
         }
     }

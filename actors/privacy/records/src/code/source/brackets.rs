@@ -72,6 +72,10 @@ impl<'t> Reader<'t, '_, '_> {
             _ if key.is_some_and(|key| self.input.vocabulary.knows(key)) => frame.items = Items::Values,
             _ => {}
         }
+        // Formatters put a long expression in brackets.
+        if frame.closer == b')' && frame.items == Items::Values {
+            frame.clause.assigned = key;
+        }
         if frame.is_container() {
             self.nesting.push(key.map(Cow::Borrowed), container, opener);
         }
@@ -139,8 +143,12 @@ impl<'t> Reader<'t, '_, '_> {
             Call::Connects => Frame { items: Items::Connection, ..frame },
             Call::Signs => Frame { items: Items::Signature, ..frame },
             Call::Hashes => Frame { clause: Clause::of(Some("password")), ..frame },
+            Call::DeclaresField if clause.target.is_some_and(|key| self.input.vocabulary.is_secret(key)) => {
+                Frame { clause: Clause::of(clause.target), ..frame }
+            }
+            Call::DeclaresOption(commas) => Frame { items: Items::Option(commas), subject: None, ..frame },
             Call::Maps => Frame { items: Items::Pairs, ..frame },
-            Call::Sets(_) | Call::Lists | Call::Unknown => frame,
+            Call::Sets(_) | Call::Lists | Call::DeclaresField | Call::Unknown => frame,
         }
     }
 

@@ -33,6 +33,10 @@ pub(super) enum Call<'t> {
     Signs,
     /// Its first argument is a password, as in a program that seeds a database: `bcrypt.hash("x", 10)`.
     Hashes,
+    /// Its first argument is the default of a model's field: Pydantic's `Field("x", alias="y")`.
+    DeclaresField,
+    /// It declares a command's option, whose default follows its name and so many commas: `flag.String("password", "x", "help")`.
+    DeclaresOption(usize),
     Unknown,
 }
 
@@ -84,6 +88,11 @@ pub(super) fn call(path: &str) -> Call<'_> {
         {
             Call::Date
         }
+        "Field" if matches!(owner, "" | "pydantic.") => Call::DeclaresField,
+        // Go's packages `flag` and `pflag`, also after Cobra's `Flags()`.
+        "String" if owner == "." || is_owned_by(&["flag", "Flag", "fs."]) => Call::DeclaresOption(1),
+        "StringP" | "StringVar" => Call::DeclaresOption(2),
+        "StringVarP" => Call::DeclaresOption(3),
         "To" if owner == "ptr." => Call::Wraps,
         "of" if is_owned_by(&["Map"]) => Call::Maps,
         "of" if is_owned_by(&["List", "Set"]) => Call::Lists,

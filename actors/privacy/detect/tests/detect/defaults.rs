@@ -1,0 +1,56 @@
+//! The literals that source code falls back on.
+
+use crate::marked::{check_marked, check_texts, mask};
+
+#[test]
+fn a_default_is_a_value_also_in_brackets() {
+    check_texts(&[
+        "import os\nDB_PASSWORD = (\n    os.getenv(\"X\")\n    or \"«PASSWORD Kx92mmQp!z»\"\n)\n",
+        "import os\nDB_PASSWORD = (\n    read(\"X\")\n    if is_live\n    else \"«PASSWORD Kx92mmQp!z»\"\n)\n",
+        "const password = (\n  process.env.X ??\n  '«PASSWORD Kx92mmQp!z»'\n);\n",
+        "import os\nDB_PASSWORD = (\n    read(\"X\")\n    if stage == \"live2\"\n    else None\n)\n",
+    ]);
+}
+
+#[test]
+fn a_field_or_an_option_has_its_default_by_position() {
+    check_texts(&[
+        "class Settings(BaseSettings):\n    db_password: str = Field(\"«PASSWORD Kx92mmQp!z»\", alias=\"PG\")\n",
+        "class Settings(BaseSettings):\n    db_password: str = Field(..., description=\"Of the database\")\n",
+        "func main() {\n\tp := flag.String(\"password\", \"«PASSWORD hunter2x»\", \"of the database\")\n}\n",
+        "func main() {\n\tflag.StringVar(&p, \"db-password\", \"«PASSWORD hunter2x»\", \"of the database\")\n}\n",
+        "func main() {\n\tcmd.Flags().StringVarP(&p, \"password\", \"p\", \"«PASSWORD hunter2x»\", \"help\")\n}\n",
+        "func main() {\n\tpassword := cmd.Flags().StringP(\"password\", \"p\", \"\", \"of the database\")\n}\n",
+        "func main() {\n\tpassword := aws.String(\"«PASSWORD hunter2x»\")\n}\n",
+    ]);
+}
+
+#[test]
+fn the_path_of_a_secret_is_none() {
+    check_texts(&["password = \"/parameters/prod/db_password\"\n", "password = \"«PASSWORD /k9x/Qm2p»\"\n"]);
+}
+
+#[test]
+fn a_card_has_its_holders_name() {
+    check_marked(
+        &[r#"{"id":"card_1","object":"card","brand":"Visa","name":"«PERSON Marit Oldenkamp»"}"#],
+        mask,
+    );
+}
+
+#[test]
+fn a_selected_literal_has_its_alias_for_a_key() {
+    check_texts(&[
+        "SELECT 1 AS id, '«PERSON Marit»' AS first_name, '«PERSON O''Neil»' as \"last_name\", 'gold' AS plan;\n",
+        "SELECT 'gold'::text AS plan, '«PERSON Marit»'::text AS first_name\nFROM dual;\n",
+        "select\n    1 as id,\n    '«PERSON Marit»' as first_name,\n    '«PERSON Oldenkamp»' as last_name\nfrom dual\n",
+        "SELECT coalesce(a, 'none') AS last_name, a || ' ' AS first_name, 'last_name' AS field FROM t;\n",
+    ]);
+}
+
+#[test]
+fn a_login_is_masked_beside_a_displayed_name() {
+    check_texts(&[
+        "DisplayName : «PERSON Marit Oldenkamp»\nSamAccountName : «PERSON moldenkamp»\nOfficePhone : «PHONE_NUMBER 5550132»\n",
+    ]);
+}
