@@ -20,7 +20,7 @@ use crate::{
 };
 
 /// What every export lacks, and why.
-const LEFT_OUT: [(&str, &str); 12] = [
+const LEFT_OUT: [(&str, &str); 13] = [
     ("credentials in results", "they would give access to whoever reads the export"),
     (
         "values that go with somebody else's identifier, and captured content that is also about them",
@@ -53,6 +53,10 @@ const LEFT_OUT: [(&str, &str); 12] = [
     (
         "results of MCP calls without an idempotency key, results of more than 1 MiB or 10,000 identifiers, and the chunks of streams",
         "the Host keeps the first only during a legal hold, and the others never; the values behind their tokens are here",
+    ),
+    (
+        "stored results and captured content that were also about somebody who has since been erased",
+        "that erasure made them unreadable as a whole; ask the tool for them",
     ),
     ("calls that weren't scanned", "the Host doesn't know whom they concerned"),
     (
