@@ -20,6 +20,18 @@ pub(super) struct Section {
     pub(super) has_record: bool,
 }
 
+/// Returns a record for each section whose first label no reader knows, if it has further lines.
+pub(super) fn missing_records(parts: &[Part], sections: &[Section]) -> Vec<Part> {
+    if sections.is_empty() {
+        return Vec::new();
+    }
+    let starts = BTreeSet::from_iter(parts.iter().map(|part| part.span.start));
+    let lacks_record = |section: &&Section| {
+        section.end > section.head.end && starts.range(section.head.clone()).next().is_none()
+    };
+    sections.iter().filter(lacks_record).map(|section| Part::line(section.head.clone())).collect()
+}
+
 /// Puts the parts of each section into its record. The sections are in order.
 pub(super) fn join(parts: &mut [Part], sections: &mut [Section]) {
     if sections.is_empty() {

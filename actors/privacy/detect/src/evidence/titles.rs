@@ -119,6 +119,8 @@ impl<'d> Evidence<'d> {
                 &string.text[name],
             );
         }
+        let missing = sections::missing_records(&self.parts[first_part..], &sections);
+        self.parts.extend(missing);
         sections::join(&mut self.parts[first_part..], &mut sections);
         // Otherwise the name would make the whole text her record.
         let alone = sections.iter().filter(|section| !section.has_record);
@@ -230,7 +232,7 @@ fn is_drawer(line: &str) -> bool {
 
 /// Returns whether a line is short, and neither a sentence nor a heading.
 fn is_job(line: &str) -> bool {
-    let words = line.trim_matches([' ', '*', '_', '\r', '\n']);
+    let words = line.trim_matches([' ', '-', '*', '_', '\r', '\n']);
     words.len() <= MAX_JOB_BYTES
         && words.starts_with(|first: char| first.is_uppercase() || first.is_ascii_digit())
         && !words.ends_with([',', '!', '?'])

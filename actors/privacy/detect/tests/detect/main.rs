@@ -89,6 +89,7 @@ mod statement_logs;
 mod structures;
 mod tenants;
 mod texts_in_cells;
+mod titled_lists;
 mod transcripts;
 mod typeset;
 mod unkeyed;

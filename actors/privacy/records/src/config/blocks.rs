@@ -2,7 +2,7 @@
 
 use aesp_record_model::{Container, Key, Records, Value, Vocabulary, titles};
 
-use super::lines::Line;
+use super::{lines::Line, markup};
 
 /// The lines under one parent key or section, or those under none.
 struct Block<'t> {
@@ -26,6 +26,8 @@ struct Block<'t> {
 struct Record<'t> {
     first_key: Option<&'t str>,
     first_known_key: Option<&'t str>,
+    mail_key: Option<&'t str>,
+    name_key: Option<&'t str>,
     last_key: &'t str,
     /// The indentation of its first line.
     indent: usize,
@@ -79,6 +81,28 @@ impl<'t, 'r> Blocks<'t, 'r> {
     pub(super) fn outermost_first_key(&self) -> Option<&'t str> {
         let [Block { record: Some(record), .. }] = &self.stack[..] else { return None };
         if self.gap == Gap::None && record.bullet.is_none() { record.first_key } else { None }
+    }
+
+    /// Returns the indentation of the open record, if that is an outermost one, and no blank line has followed it.
+    pub(super) fn outermost_indent(&self) -> Option<usize> {
+        let [Block { record: Some(record), .. }] = &self.stack[..] else { return None };
+        (self.gap == Gap::None).then_some(record.indent)
+    }
+
+    fn innermost(&self) -> Option<&Record<'t>> {
+        self.stack.last()?.record.as_ref()
+    }
+
+    /// Returns whether the open record has a key for a name.
+    pub(super) fn has_name(&self) -> bool {
+        self.innermost().is_some_and(|record| record.name_key.is_some())
+    }
+
+    /// Returns whether a key repeats the open record's first, or that of its name or e-mail address.
+    pub(super) fn is_of_next_record(&self, key: &str) -> bool {
+        self.innermost().is_some_and(|record| {
+            [record.first_key, record.first_known_key, record.mail_key, record.name_key].contains(&Some(key))
+        })
     }
 
     fn is_spaced(&self, record: &Record<'_>) -> bool {
@@ -148,7 +172,7 @@ impl<'t, 'r> Blocks<'t, 'r> {
     pub(super) fn enter(&mut self, line: &Line, key: &'t str) {
         let gap = std::mem::replace(&mut self.gap, Gap::None);
         let is_root = self.stack.len() == 1;
-        if let Some(record) = self.stack.last().and_then(|block| block.record.as_ref()) {
+        if let Some(record) = self.innermost() {
             let is_in_item = record.bullet.is_some_and(|bullet| line.indent > bullet);
             // Where each entry is a paragraph, as in Markdown, blank lines don't separate records.
             let ends_at_blank = record.paragraph_entries > 1 && !self.is_spaced(record);
@@ -171,6 +195,12 @@ impl<'t, 'r> Blocks<'t, 'r> {
         record.first_key.get_or_insert(key);
         if record.first_known_key.is_none() && vocabulary.knows(key) {
             record.first_known_key = Some(key);
+        }
+        if markup::ends_with(key, "mail") {
+            record.mail_key = Some(key);
+        }
+        if markup::ends_with(key, "name") {
+            record.name_key = Some(key);
         }
         record.last_key = key;
         record.has_plain_line |= !line.is_item;

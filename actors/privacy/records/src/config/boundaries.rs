@@ -52,21 +52,29 @@ pub(super) fn paragraph_has(input: Input<'_, '_>, lines: Lines<'_>, key: &str) -
 }
 
 /// Returns whether the blank line before some lines stands amid the first of several records that begin with `first_key`. Then the key
-/// below it comes once in each of them, also in the last.
-pub(super) fn is_amid_records(input: Input<'_, '_>, lines: Lines<'_>, first_key: &str) -> bool {
+/// below it comes once in each of them, also in the last. `is_of_next` knows the keys that a record can't have twice.
+pub(super) fn is_amid_records(
+    input: Input<'_, '_>,
+    lines: Lines<'_>,
+    first_key: &str,
+    is_of_next: impl Fn(&str) -> bool,
+) -> bool {
     let outermost = lines.filter(|line| line.kind == Kind::Content && line.indent == 0 && !line.is_item);
     let heads =
         outermost.filter_map(|line| entries::head(entries::statement(input.part(line.content..line.end))));
     let mut keys = heads.map(|head| head.key);
-    let Some(below) = keys.next().filter(|key| *key != first_key) else { return false };
+    let Some(below) = keys.next().filter(|key| !is_of_next(key)) else { return false };
     let mut last = below;
     let mut has_several = false;
-    for key in keys.filter(|key| [first_key, below].contains(key)) {
-        if key == last {
+    for key in keys {
+        // A record that lacks the first key shows that the blank lines part them.
+        if key == last || (last == below && key != first_key && is_of_next(key)) {
             return false;
         }
-        last = key;
-        has_several = true;
+        if [first_key, below].contains(&key) {
+            last = key;
+            has_several = true;
+        }
     }
     has_several && last == below
 }

@@ -1,6 +1,7 @@
 //! Reads a text line by line: YAML, TOML, INI, env files, properties, LDIF, headers, and blocks of labels.
 
 mod continued;
+mod titled;
 
 use std::{borrow::Cow, ops::Range};
 
@@ -41,6 +42,7 @@ pub(super) fn read<'t>(
         collection_end: 0,
         title_level: 0,
         numbered: None,
+        has_title: false,
         searches_left: MAX_SEARCHES,
     };
     let items = boundaries::items(input, literals);
@@ -75,6 +77,8 @@ struct Reader<'t, 'r> {
     title_level: usize,
     /// The words of the last numbered heading.
     numbered: Option<&'t str>,
+    /// Whether any outermost record has had a line without a key above it.
+    has_title: bool,
     searches_left: usize,
 }
 
@@ -99,6 +103,7 @@ impl<'t, 'r> Reader<'t, 'r> {
         } else if line.kind == Kind::Blank {
             self.blank();
         } else {
+            self.end_before_title(&line);
             self.blocks.prose(&line);
             self.scan(line.start..line.end);
         }
@@ -110,7 +115,8 @@ impl<'t, 'r> Reader<'t, 'r> {
             && self.searches_left > 0
         {
             self.searches_left -= 1;
-            if boundaries::is_amid_records(self.input, self.lines.clone(), first_key) {
+            let is_of_next = |key: &str| self.blocks.is_of_next_record(key);
+            if boundaries::is_amid_records(self.input, self.lines.clone(), first_key, is_of_next) {
                 self.blocks.spaced_key = Some(first_key);
                 self.searches_left = 0;
             }

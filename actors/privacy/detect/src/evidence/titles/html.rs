@@ -20,8 +20,13 @@ pub(super) fn heading_above(text: &str, identifier: &Hit<'_>) -> Option<Title> {
     }
     let floor = text.ceil_char_boundary(identifier.start.saturating_sub(MAX_DISTANCE_BYTES));
     let before = &text[floor..identifier.start];
-    let content = |end: usize| before[..end].rfind('>').map(|tag| floor + tag + 1..floor + end);
-    let mut contents = before.rmatch_indices("</").filter_map(|(end, _)| content(end));
+    let content = |end: usize| {
+        let words = before[..end].trim_end();
+        words.rfind('>').map(|tag| floor + tag + 1..floor + words.len())
+    };
+    let ends_content = |end: &usize| before[*end..].starts_with("</") || begins_list(&before[*end..]);
+    let mut contents =
+        before.rmatch_indices('<').map(|(end, _)| end).filter(ends_content).filter_map(content);
     let name =
         contents.find(|content| is_title(text, content)).filter(|name| is_name(&text[name.clone()]))?;
     let is_heading = is_heading_end(&text[name.end..]);
@@ -32,7 +37,11 @@ pub(super) fn heading_above(text: &str, identifier: &Hit<'_>) -> Option<Title> {
             None if is_heading => return None,
             None => name.end,
         };
-    let style = if is_heading { Style::Heading } else { Style::Plain };
+    let style = match &text[name.end..] {
+        _ if is_heading => Style::Heading,
+        after if after.starts_with("</dt") => Style::Plain,
+        _ => Style::Item,
+    };
     let title = Title::new(text, name, style, first_label, identifier);
     (title.is_confirmed || title.may_be_name(text, identifier)).then_some(title)
 }
@@ -41,7 +50,13 @@ pub(super) fn heading_above(text: &str, identifier: &Hit<'_>) -> Option<Title> {
 pub(super) fn card_end(text: &str, name: usize) -> usize {
     let below = &text[name..text.floor_char_boundary(name + 2 * MAX_DISTANCE_BYTES)];
     let is_term = below.find('<').is_some_and(|tag| below[tag..].starts_with("</dt"));
-    let tags = if is_term { &TERM_ENDS[..] } else { &CONTAINER_ENDS };
+    let has_list =
+        below.split("</li").next().is_some_and(|item| item.contains("<ul") && !item.contains("</h"));
+    let tags = match (is_term, has_list) {
+        (true, _) => &TERM_ENDS[..],
+        (_, true) => &["</ul"],
+        _ => &CONTAINER_ENDS,
+    };
     let is_next_heading = |tag: &usize| {
         let content = below[*tag..].split(['>', '<']).nth(2).unwrap_or_default();
         below[tag + "<h".len()..].starts_with(|level: char| level.is_ascii_digit())
@@ -60,7 +75,7 @@ fn is_title(text: &str, content: &Range<usize>) -> bool {
     }
     let is_term =
         || after.starts_with("</dt") && (given_names::has_given_name(words) || has_two_definitions(after));
-    (is_bold_line_end(after) || is_term()) && is_name(words) && !is_form_heading(words)
+    (is_bold_line_end(after) || begins_list(after) || is_term()) && is_name(words) && !is_form_heading(words)
 }
 
 fn is_name(words: &str) -> bool {
@@ -79,5 +94,11 @@ fn is_heading_end(tag: &str) -> bool {
 
 fn is_bold_line_end(tag: &str) -> bool {
     let after = tag.strip_prefix("</b>").or(tag.strip_prefix("</strong>"));
-    after.is_some_and(|after| ["<br", "</p", "</div"].iter().any(|end| after.trim_start().starts_with(end)))
+    after.is_some_and(|after| {
+        ["<br", "</p", "</div", "<ul"].iter().any(|end| after.trim_start().starts_with(end))
+    })
+}
+
+fn begins_list(after: &str) -> bool {
+    after.trim_start().starts_with("<ul")
 }

@@ -4,6 +4,7 @@ use aesp_record_model::{Form, Value, words::is_among};
 
 use super::{Reader, section};
 use crate::config::{
+    boundaries,
     entries::Context,
     heads::{Head, Sign},
     lines::{Kind, Line},
@@ -22,7 +23,10 @@ impl<'t> Reader<'t, '_> {
         let next = self.lines.clone().next()?;
         let is_text =
             next.kind == Kind::Content && !next.is_item && !next.begins_file && !self.is_entry(&next);
-        (is_text && section(&self.input.text[next.content..next.end]).is_none()).then_some(next)
+        let written = &self.input.text[next.content..next.end];
+        let is_heading = section(written).is_some()
+            || (self.numbered.is_some() && boundaries::numbered_heading(written) == self.numbered);
+        (is_text && !is_heading).then_some(next)
     }
 
     /// Returns the value on the line below its key.
