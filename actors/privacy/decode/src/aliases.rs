@@ -24,7 +24,7 @@ const MODIFIERS: [&str; 2] = ["distinct", "all"];
 pub struct Alias<'q> {
     /// The name, without quotes. An expression without one is its own.
     pub name: &'q str,
-    /// The columns whose values it shows.
+    /// The columns whose values it shows. `*` stands for a `name` that the table may have.
     pub columns: Vec<&'q str>,
     /// The table of its column, if it is a column alone and the query shows that.
     pub table: Option<&'q str>,
@@ -66,6 +66,15 @@ impl Item {
         let whole = &query[self.expression.start..self.last.end];
         if whole.len() > MAX_BYTES || is_phrase(&query[self.expression.clone()]) {
             return Alias::default();
+        }
+        if whole == "*" || whole.ends_with(".*") {
+            // Only this column needs its table to be understood.
+            return Alias {
+                name: "name",
+                columns: vec!["*"],
+                table: sources.tables.of_column(whole),
+                ..Alias::default()
+            };
         }
         let expression = &query[self.expression.clone()];
         let name = query[self.last.clone()].trim_matches(['\'', '"', '`', '[', ']']);

@@ -17,7 +17,7 @@ use aesp_records::Escapes;
 use serde_json::Value;
 
 use self::search::MediaType;
-pub(crate) use self::search::{may_be_blob, may_name_blob};
+pub(crate) use self::search::{head_of_text_url, may_be_blob, may_name_blob};
 use crate::{Error, Finding, evidence::Running};
 
 /// A document whose text blobs are decoded.
@@ -38,6 +38,8 @@ pub(crate) struct Blob {
     depth: u8,
     dialect: Dialect,
     wrapping: Option<Wrapping>,
+    /// What stands before its base64, if it is a `data:` URL.
+    head: String,
 }
 
 /// What a string of an opened document is.
@@ -83,6 +85,7 @@ impl Opened {
                     depth: found.depth,
                     dialect,
                     wrapping: found.wrapping,
+                    head: found.head,
                 });
             } else if is_said_to_be_text && found.is_surely_base64() {
                 opened.unreadable.push(start);
@@ -139,7 +142,7 @@ impl Blob {
         let encoded = self.dialect.encode(&text);
         match self.wrapping {
             Some(wrapping) => escaped(&wrapping.apply(&encoded), self.depth),
-            None => encoded,
+            None => escaped(&self.head, self.depth) + &encoded,
         }
     }
 }

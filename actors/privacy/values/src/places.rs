@@ -12,7 +12,7 @@ const WORDS: &str = "shop|shops|store|stores|market|supermarket|mart|mall|outlet
     drugstore|books|bookshop|bookstore|florist|flowers|hardware|electronics|furniture|foods|food|goods|beverages|drinks|markets|delicacies|provisions|supply|supplies|traders|trading|\
     imports|exports|wholesale|retail|salon|spa|barbers|laundry|cleaners|garage|motors|auto|cycles|sports|toys|gym|fitness|studio|studios|\
     cafe|café|coffee|roasters|tea|bar|pub|tavern|grill|bistro|diner|kitchen|restaurant|pizza|pizzeria|burger|burgers|sushi|taco|tacos|\
-    steakhouse|delicatessen|brewery|brewing|winery|brasserie|trattoria|ristorante|hotel|hotels|motel|hostel|inn|resort|suites|apartments|residence|\
+    steakhouse|delicatessen|brewery|brewing|winery|wines|cellars|vineyards|emporium|brasserie|trattoria|ristorante|hotel|hotels|motel|hostel|inn|resort|suites|apartments|residence|\
     guesthouse|plaza|palace|hilton|marriott|hyatt|sheraton|radisson|novotel|ibis|offices|headquarters|hq|branch|campus|site|depot|\
     warehouse|plant|factory|works|facility|hub|center|centre|datacenter|building|tower|terminal|station|airport|harbour|harbor|marina|\
     school|academy|college|institute|library|museum|gallery|theatre|theater|cinema|stadium|arena|club|hospital|clinic|dental|medical|\

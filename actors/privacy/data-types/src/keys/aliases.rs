@@ -25,11 +25,18 @@ const PEOPLE: [&str; 16] = [
     "candidate", "teacher", "doctor",
 ];
 
-/// Returns whether a column is the `name` in a table of people.
-fn is_name_of_person(alias: &Alias<'_>) -> bool {
-    let is_of_people = |table: &str| is_among(&PEOPLE, table.strip_suffix(['s', 'S']).unwrap_or(table));
-    matches!(alias.columns[..], [column] if column.eq_ignore_ascii_case("name"))
-        && alias.table.is_some_and(is_of_people)
+/// Returns the key for a column, if it is the `name` in a table of people.
+fn key_of_name(alias: &Alias<'_>) -> Option<&'static str> {
+    let table = alias.table?;
+    if !is_among(&PEOPLE, table.strip_suffix(['s', 'S']).unwrap_or(table)) {
+        return None;
+    }
+    match alias.columns[..] {
+        [column] if column.eq_ignore_ascii_case("name") => Some("full_name"),
+        // The table may have no such column, so this key needs the form of a full name.
+        ["*"] => Some("customer"),
+        _ => None,
+    }
 }
 
 /// Orders the columns of an expression. The values of the later ones are found by their form too, so the first gives the key.
@@ -61,7 +68,7 @@ impl Keys {
                 let own = || self.is_sensitive(column).then(|| (*column).to_owned());
                 found.get(&column.to_lowercase()).cloned().or_else(own)
             });
-            let full_name = is_name_of_person(alias).then(|| "full_name".to_owned());
+            let full_name = key_of_name(alias).map(str::to_owned);
             let column = self.combined(columns.collect(), alias.is_joined).or(full_name);
             // Each `SELECT` of a `UNION` may put another type under one name.
             let column = match (found.remove(&name), column) {

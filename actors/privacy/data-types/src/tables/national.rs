@@ -84,7 +84,7 @@ pub(super) static ROWS: &[Row] = &[
     id("PASSPORT_NUMBER", "a passport number", ANY_NUMBER).check(is_long).named("passport|reisepass|passeport|pasaporte")
         .examples(&["Passport no. «C01X0047»", "passport renewed in 2024"]),
     id("NATIONAL_ID", "a national identity number", ANY_NUMBER).check(is_long).context("national id|national identity|identity card|government id|citizen id|personalausweis")
-        .fields("national id|natl id|national identity|identity card|government id|citizen id|personalausweis|id card|residence permit")
+        .fields("national id|natl id|national identity|identity card|government id|citizen id|personalausweis|id card|residence permit|nik")
         .weak_fields("id number|id no|id num|id nr|identity number|identity no|identification number|identification no|personal number|\
             personal id number|document number|document no|rg|personal code|cnp|cpr|egn|oib|jmbg|emso|amka|tckn|isikukood|\
             kennitala|asmens kodas|personas kods|rut|cuil|cuit|cnic|nric|hkid|emirates id|iqama")

@@ -26,6 +26,8 @@ const TEXT_SUBTYPES: &str = "json|jsonl|ndjson|jsonlines|json5|json-seq|xml|yaml
 const MAX_DEPTH: u8 = 2;
 /// Shorter `data` without padding may as well be a word.
 const MIN_DATA_BYTES: usize = 16;
+/// With its parameters, such as a file's name.
+const MAX_MEDIA_TYPE_BYTES: usize = 256;
 
 /// What a media type says about its content. Of several, the last in this order counts.
 #[derive(Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord)]
@@ -51,6 +53,8 @@ pub(super) struct Candidate {
     pub(super) media_type: MediaType,
     /// Set if it is a part of a mail's source, and not all of a string.
     pub(super) wrapping: Option<Wrapping>,
+    /// What stands before its base64, if it is a `data:` URL.
+    pub(super) head: String,
 }
 
 impl Candidate {
@@ -108,6 +112,17 @@ pub(crate) fn may_be_blob(name: &str, text: &str) -> bool {
         && text.bytes().all(|byte| is_base64(byte) || b"=\r\n".contains(&byte))
 }
 
+/// Returns what stands before the base64, if a string is a `data:` URL of text.
+///
+/// Source: RFC 2397.
+#[inline]
+pub(crate) fn head_of_text_url(text: &str) -> Option<&str> {
+    let rest = text.strip_prefix("data:")?;
+    let (stated, _) = rest[..rest.floor_char_boundary(MAX_MEDIA_TYPE_BYTES)].split_once(";base64,")?;
+    let head = &text[.."data:".len() + stated.len() + ";base64,".len()];
+    (media_type(stated) == MediaType::Text).then_some(head)
+}
+
 fn names_media_type(name: &str) -> bool {
     let letters = name.bytes().filter(|byte| !b"_-".contains(byte)).map(|byte| byte.to_ascii_lowercase());
     list(MEDIA_TYPE_NAMES).any(|known| known.bytes().eq(letters.clone()))
@@ -144,8 +159,22 @@ impl Search<'_> {
             may_be_plain: false,
             media_type: media_type(part.media_type),
             wrapping: Some(part.wrapping),
+            head: String::new(),
         });
         self.found.extend(parts.filter(|part| part.media_type != MediaType::Other));
+    }
+
+    fn add_url(&mut self, url: &Leaf<'_>, head: &str) {
+        self.found.push(Candidate {
+            text: url.text[head.len()..].into(),
+            span: url.in_input(0)..url.in_input(url.text.len()),
+            depth: url.depth,
+            is_declared: true,
+            may_be_plain: false,
+            media_type: MediaType::Text,
+            wrapping: None,
+            head: head.into(),
+        });
     }
 
     fn close(&mut self, scope: &mut Scope<'_>) {
@@ -179,6 +208,10 @@ impl<'a> Visitor for Search<'a> {
             self.add_mail_parts(leaf);
             return Ok(());
         }
+        if let Some(head) = head_of_text_url(leaf.text) {
+            self.add_url(leaf, head);
+            return Ok(());
+        }
         let name = leaf.name();
         let said = |word: &str| scope.schemas.iter().find_map(|schema| schema[word].as_str());
         let is_encoded =
@@ -206,6 +239,7 @@ impl<'a> Visitor for Search<'a> {
             may_be_plain,
             media_type,
             wrapping: None,
+            head: String::new(),
         };
         if media_type == MediaType::Text {
             self.found.push(candidate);

@@ -5,7 +5,7 @@ use aesp_data_types::{
     keys::{Key, Role},
     rule::is_among,
 };
-use aesp_decode::json::Leaf;
+use aesp_decode::json::{Leaf, Step};
 use aesp_records::Form;
 use aesp_scan::tenant;
 use aesp_values::{
@@ -46,8 +46,13 @@ impl<'d> Evidence<'d> {
             return Key { rules: &[], ..key };
         }
         // A result may describe its columns, each with a `name`.
-        if name == "name" && self.detector.rules.keys.is_alias(name) && is_column_name(leaf.text) {
-            return Key { rules: &[], weak: key.rules.first().map(|rule| &**rule), ..key };
+        if name == "name" && self.detector.rules.keys.is_alias(name) {
+            if is_among_columns(leaf) {
+                return Key::default();
+            }
+            if is_column_name(leaf.text) {
+                return Key { rules: &[], weak: key.rules.first().map(|rule| &**rule), ..key };
+            }
         }
         // Only a program has anything but values under a key that a tenant lists.
         if key.rules.iter().any(|rule| tenant::is_field(rule))
@@ -139,6 +144,14 @@ fn is_change(key: &str, value: &str) -> bool {
 
 fn is_column_name(value: &str) -> bool {
     value.bytes().all(|byte| byte.is_ascii_lowercase() || byte == b'_')
+}
+
+/// Returns whether a value is a member of an item in a result's list of columns.
+fn is_among_columns(value: &Leaf<'_>) -> bool {
+    let list = value.path.and_then(|member| member.parent?.parent);
+    list.is_some_and(|list| {
+        matches!(list.step, Step::Name("columns" | "fields" | "cols" | "metaData" | "rowType"))
+    })
 }
 
 fn is_quoted(value: &Leaf<'_>) -> bool {

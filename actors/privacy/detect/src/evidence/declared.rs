@@ -37,7 +37,9 @@ impl<'d> Evidence<'d> {
             (_, name) if typed_records::is_display(name) => self.displayed_name(scope, leaf),
             _ if leaf.place == Place::Number || leaf.written.is_some() => {}
             (Declared::Base64, _) | (_, "data" | "blob") => self.blob(scope, leaf),
-            (_, name) if blobs::may_be_blob(name, text) => self.blob(scope, leaf),
+            (_, name) if blobs::may_be_blob(name, text) || blobs::head_of_text_url(text).is_some() => {
+                self.blob(scope, leaf)
+            }
             (_, "type") if matches!(text, "image" | "audio") => scope.shows |= MEDIA,
             (_, "code") => self.signs.note_code(text),
             (_, "uri") => scope.shows |= RESOURCE,

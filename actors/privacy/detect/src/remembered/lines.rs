@@ -11,6 +11,9 @@ use super::{
 use crate::Detector;
 
 const MAX_LINE_BYTES: usize = 160;
+const MAX_CLAUSE_BYTES: usize = 64;
+/// Of several in a clause, the one that is listed first stands before the password.
+const VERBS: [&str; 6] = [" to ", " is still ", " is now ", " is ", " was ", " remains "];
 const MAX_CELLS: usize = 8;
 const DELIMITERS: [char; 6] = [',', ';', '\t', '|', ':', '='];
 
@@ -38,6 +41,16 @@ fn last_argument(line: &str) -> Option<Range<usize>> {
     follows_string.then(|| call.len() - argument.len()..call.len())
 }
 
+/// Returns the word that a sentence gives for a password: `the password of the relay was …`.
+fn told_password(line: &str) -> Option<Range<usize>> {
+    let start = line.find("assword ")? + "assword".len();
+    let clause = line[start..line.floor_char_boundary(start + MAX_CLAUSE_BYTES)].split(['.', ',']).next()?;
+    let verb_end = VERBS.iter().find_map(|verb| Some(clause.find(verb)? + verb.len()))?;
+    let rest = line[start + verb_end..].trim_start_matches(['"', '\'', '`', '*']);
+    let word = rest.split(|sign: char| !sign.is_alphanumeric() && !matches!(sign, '_' | '-')).next()?;
+    Some(line.len() - rest.len()..line.len() - rest.len() + word.len())
+}
+
 /// Returns the name of a hit's place, if it is a cell of a short line.
 pub(super) fn name(text: &str, hit: &Hit<'_>) -> Option<String> {
     let near = text.ceil_char_boundary(hit.start.saturating_sub(MAX_LINE_BYTES));
@@ -56,7 +69,9 @@ impl Remembered {
     ) -> Vec<Hit<'d>> {
         let is_secret =
             |name: &String| detector.data_type(name).is_some_and(|data_type| data_type.is_secret());
-        if !text.contains(DELIMITERS) || !self.read().type_names.iter().any(is_secret) {
+        if !(text.contains(DELIMITERS) || text.contains("assword "))
+            || !self.read().type_names.iter().any(is_secret)
+        {
             return Vec::new();
         }
         let mut found = Vec::new();
@@ -65,15 +80,17 @@ impl Remembered {
             let start = next;
             next += whole.len();
             let line = whole.trim_end_matches(['\r', '\n']);
-            if line.len() > MAX_LINE_BYTES {
-                continue;
-            }
-            if let Some(argument) = last_argument(line)
+            let is_short = line.len() <= MAX_LINE_BYTES;
+            let stated = if is_short { last_argument(line) } else { None };
+            if let Some(argument) = stated.or_else(|| told_password(line))
                 && let Some(data_type) = self.type_of_cell(detector, &line[argument.clone()])
                 && data_type.is_secret()
                 && !overlaps(hits, &(start + argument.start..start + argument.end))
             {
                 found.push(cell_hit(start + argument.start..start + argument.end, data_type));
+                continue;
+            }
+            if !is_short {
                 continue;
             }
             for (index, cell) in cells(line).enumerate() {

@@ -252,3 +252,18 @@ fn a_stray_nul_or_padding_does_not_make_a_text_binary() {
         }
     }
 }
+
+#[test]
+fn a_data_url_of_text_is_masked_inside_and_stays_a_url() {
+    let url = |kind: &str, text: &str| {
+        let url = format!("data:{kind};base64,{}", BASE64.encode(text.as_bytes()));
+        serde_json::json!({ "href": url }).to_string()
+    };
+    let table = "last_name,plan\nOldenkamp,gold\n";
+    for kind in ["text/csv", "text/csv;charset=utf-8"] {
+        assert_eq!(mask(&url(kind, table)), url(kind, "last_name,plan\n[PERSON],gold\n"));
+    }
+    for unchanged in [url("text/plain", "nothing"), url("image/png", table)] {
+        assert_eq!(mask(&unchanged), unchanged);
+    }
+}

@@ -54,3 +54,21 @@ fn a_login_is_masked_beside_a_displayed_name() {
         "DisplayName : «PERSON Marit Oldenkamp»\nSamAccountName : «PERSON moldenkamp»\nOfficePhone : «PHONE_NUMBER 5550132»\n",
     ]);
 }
+
+#[test]
+fn rubys_block_is_a_default_and_a_list_of_options_is_no_password() {
+    check_texts(&[
+        "require 'net/smtp'\nlogin(user, ENV.fetch(\"SMTP_PASSWORD\") { \"«PASSWORD Tulp4413xq»\" })\n",
+        "ENV.fetch(\"SMTP_PASSWORD\") { \"«PASSWORD Tulp4413xq»\" }\n",
+        "adapters.add(\"password\", [\"min\", \"nonalphamin\", \"regex\"], f);\n",
+        "builder.add(\"lastName\", \"textarea\");\n",
+    ]);
+}
+
+#[test]
+fn an_update_may_set_several_columns_at_once() {
+    check_texts(&[
+        "UPDATE c SET (first_name, last_name) = ('«PERSON Jan»', '«PERSON Trewin»') WHERE id = 3;\n",
+        "UPDATE c SET (last_name, dob) = ('«PERSON Trewin»','«DATE_OF_BIRTH 1981-03-14»')",
+    ]);
+}

@@ -835,3 +835,14 @@ fn a_polish_street_stays_hidden_without_its_kind() {
     let later = after("name,email,address\nOla Nowak,on@example.org,ul. Długa 5/3\n");
     assert_eq!(later("Deliver the parcel: Długa 5/3."), "Deliver the parcel: [LOCATION].");
 }
+
+#[test]
+fn a_password_that_is_a_word_stays_hidden_in_a_sentence_that_gives_it() {
+    let later = after("SMTP_HOST=relay\nSMTP_PASSWORD=sunflower\n");
+    assert_eq!(later("the smtp password was sunflower"), "the smtp password was [PASSWORD]");
+    assert_eq!(later("Her password was reset to `sunflower`."), "Her password was reset to `[PASSWORD]`.");
+    assert_eq!(
+        later("The password is wrong. A sunflower is tall."),
+        "The password is wrong. A sunflower is tall."
+    );
+}

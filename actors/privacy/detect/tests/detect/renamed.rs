@@ -259,3 +259,21 @@ fn the_name_in_a_table_of_people_is_a_persons() {
         assert_eq!(aliases(query), expected, "{query}");
     }
 }
+
+#[test]
+fn a_star_selects_the_name_too() {
+    let answer = r#"{"columns":[{"name":"Plan"},{"name":"Signup Date"}],"rows":[{"id":1,"name":"«PERSON Radoslav Petkov»"}]}"#;
+    let builtin = Detector::builtin();
+    for query in ["select * from customers", "SELECT c.*, o.total FROM orders o JOIN staff c USING (id)"] {
+        let detector = builtin.with_aliases(&builtin.aliases_in(query));
+        let texts = [answer, r#""[{'id': 1, 'name': '«PERSON Ingeborg Haugland»'}]""#];
+        check_marked(&texts, |json| mask_with(&detector, json, &Hints::default()));
+    }
+    for query in [
+        "select * from products",
+        "select count(*) from users",
+        "select p.* from products p join users u on 1",
+    ] {
+        assert_eq!(aliases(query), [""; 0], "{query}");
+    }
+}

@@ -26,7 +26,11 @@ pub(super) fn classify(line: &str) -> Line {
     let line = line.trim_ascii();
     let head = &line[..line.floor_char_boundary(HEAD_BYTES)];
     let Some(&last) = line.as_bytes().last() else { return Line::Either };
-    if is_unpacking(head) || opens_heredoc(head) || head.starts_with("fill_in ") {
+    if is_unpacking(head)
+        || opens_heredoc(head)
+        || head.starts_with("fill_in ")
+        || head.starts_with("ENV.fetch(")
+    {
         return CODE;
     }
     let first = line.as_bytes()[0];

@@ -131,6 +131,15 @@ impl Values {
                     break;
                 }
                 "," if depth == 0 => expects_value = true,
+                // SQL goes on with `WHERE`.
+                _ if token.kind == Kind::Word
+                    && depth == 0
+                    && values.begins_with_bracket
+                    && !expects_value
+                    && language == Language::Sql =>
+                {
+                    break;
+                }
                 _ if token.kind == Kind::LineBreak && depth == 0 => break,
                 _ if matches!(token.kind, Kind::Comment { .. }) => {}
                 _ => {

@@ -35,6 +35,12 @@ fn ends_with_hash(before: &str) -> bool {
     before.ends_with("->") || (!name.is_empty() && before[..before.len() - name.len()].ends_with('$'))
 }
 
+/// Returns whether a text ends with Ruby's `ENV.fetch("NAME") `, whose block is the default.
+fn follows_fetch(before: &str) -> bool {
+    let near = &before[before.ceil_char_boundary(before.len().saturating_sub(MAX_SEARCHED_BYTES))..];
+    near.ends_with(") ") && near.rsplit_once('(').is_some_and(|(callee, _)| callee.ends_with("ENV.fetch"))
+}
+
 /// Returns whether a text ends with a subscript that is a name, and no variable.
 fn is_only_item(text: &str, name: &str) -> bool {
     let before = text.trim_end_matches(['}', '\'', '"', ' ']).strip_suffix(name);
@@ -63,6 +69,15 @@ impl<'t> Reader<'t, '_, '_> {
             b']' if is_applied => frame.items = Items::Index,
             b'}' if ends_with_hash(&text[..opener]) => frame.items = Items::Index,
             b']' if key.is_some() && is_searched(text.as_bytes(), opener) => key = None,
+            b']' if self.frame.items == Items::Pair
+                && key.is_some_and(|key| self.input.vocabulary.is_secret(key)) =>
+            {
+                key = None
+            }
+            b'}' if follows_fetch(&text[..opener]) => {
+                let default = clause.fallback(clause.name, |key| self.input.vocabulary.knows(key));
+                frame = Frame { items: Items::Sole, clause: Clause::of(default), ..frame };
+            }
             // A block of statements, or one with a label as in Terraform.
             b'}' if key.is_none() || text[..opener].trim_ascii_end().ends_with(')') => {
                 key = None;
