@@ -6,6 +6,7 @@ use crate::named_lines;
 
 /// A longer paragraph is no block of one person's details.
 pub const MAX_BLOCK_BYTES: usize = 400;
+const MAX_CHILDREN_BYTES: usize = 4_096;
 
 /// An entry that the readers divide.
 pub struct Entry {
@@ -79,9 +80,12 @@ pub fn item_end(text: &str, line: Range<usize>) -> usize {
     if named_lines::without_bullet(item).len() == item.len() { line.end } else { indented_end(text, line) }
 }
 
-fn indented_end(text: &str, line: Range<usize>) -> usize {
+/// Returns where a line ends, with the lines that are indented below it.
+#[must_use]
+pub fn indented_end(text: &str, line: Range<usize>) -> usize {
     let indent = |line: &str| line.len() - line.trim_start_matches([' ', '\t']).len();
     let own = indent(&text[line.clone()]);
-    let children = near(text, line.end).split('\n').skip(1).take_while(|child| indent(child) > own);
+    let below = &text[line.end..text.floor_char_boundary(line.end + MAX_CHILDREN_BYTES)];
+    let children = below.split('\n').skip(1).take_while(|child| indent(child) > own);
     line.end + children.map(|child| child.len() + 1).sum::<usize>()
 }

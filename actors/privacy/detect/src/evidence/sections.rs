@@ -1,6 +1,9 @@
 //! Makes one record of what a person's heading, bullet or first line has below it. The readers give each of its blocks a record.
 
-use std::{collections::BTreeSet, ops::Range};
+use std::{
+    collections::{BTreeMap, BTreeSet},
+    ops::Range,
+};
 
 use aesp_decode::json::Leaf;
 use aesp_scan::Hit;
@@ -20,16 +23,28 @@ pub(super) struct Section {
     pub(super) has_record: bool,
 }
 
-/// Returns a record for each section whose first label no reader knows, if it has further lines.
+/// Returns the records that the readers haven't begun: where they don't know the first label, or took it for more of the record above.
 pub(super) fn missing_records(parts: &[Part], sections: &[Section]) -> Vec<Part> {
     if sections.is_empty() {
         return Vec::new();
     }
-    let starts = BTreeSet::from_iter(parts.iter().map(|part| part.span.start));
-    let lacks_record = |section: &&Section| {
-        section.end > section.head.end && starts.range(section.head.clone()).next().is_none()
-    };
-    sections.iter().filter(lacks_record).map(|section| Part::line(section.head.clone())).collect()
+    let mut ends = BTreeMap::new();
+    for part in parts {
+        let end = ends.entry(part.span.start).or_insert(0);
+        *end = if part.is_record { part.span.end.max(*end) } else { *end };
+    }
+    let mut missing = Vec::new();
+    let mut latest_end = 0;
+    for Section { head, end, .. } in sections {
+        match ends.range(head.clone()).map(|(_, end)| *end).max() {
+            Some(own_end) => latest_end = own_end,
+            None if latest_end.max(*end) > head.end => {
+                missing.push(Part::line(head.start..latest_end.max(*end)))
+            }
+            None => {}
+        }
+    }
+    missing
 }
 
 /// Puts the parts of each section into its record. The sections are in order.
@@ -53,6 +68,7 @@ pub(super) fn join(parts: &mut [Part], sections: &mut [Section]) {
         let section = &mut sections[index];
         if section.head.contains(&part.span.start) {
             section.has_record = true;
+            part.position.get_or_insert(0);
             part.first = part.first.min(section.head.start);
             part.span = section.head.start..part.span.end.max(section.end);
         }

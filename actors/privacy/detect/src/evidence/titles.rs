@@ -1,6 +1,7 @@
 //! Finds the name that heads a person's labelled lines: `## John Smith`, and below it `- Email: …`.
 
 mod html;
+mod siblings;
 
 use std::ops::Range;
 
@@ -16,8 +17,11 @@ use super::{
 };
 use crate::parts::Part;
 
-/// How far above an identifier its heading begins at most.
+/// How far above an identifier its heading begins at most, if many other identifiers lie between them.
 const MAX_DISTANCE_BYTES: usize = 512;
+/// The same if fewer do than one person has at most.
+const MAX_ENTRY_BYTES: usize = 4_096;
+const MAX_OWN_IDENTIFIERS: usize = 4;
 /// How many lines without a label a signature has below its name: a job, a company or an address.
 const MAX_JOB_LINES: usize = 3;
 const MAX_JOB_BYTES: usize = 80;
@@ -134,8 +138,15 @@ impl<'d> Evidence<'d> {
 }
 
 fn titles(text: &str, identifiers: &[Hit<'_>]) -> Vec<Title> {
-    let title = |hit| html::heading_above(text, hit).or_else(|| title_above(text, hit));
-    let mut titles: Vec<_> = identifiers.iter().filter_map(title).collect();
+    let title = |(index, hit): (usize, &Hit<'_>)| {
+        let earlier = index.checked_sub(MAX_OWN_IDENTIFIERS).map_or(0, |earlier| identifiers[earlier].start);
+        let far = earlier.max(hit.start.saturating_sub(MAX_ENTRY_BYTES));
+        let floor = text.ceil_char_boundary(far.min(hit.start.saturating_sub(MAX_DISTANCE_BYTES)));
+        html::heading_above(text, floor, hit)
+            .or_else(|| key_before(text, floor, hit))
+            .or_else(|| title_above(text, floor, hit))
+    };
+    let mut titles: Vec<_> = identifiers.iter().enumerate().filter_map(title).collect();
     titles.dedup_by(|next, first| {
         let is_same = next.name.start == first.name.start;
         if is_same {
@@ -152,6 +163,7 @@ fn titles(text: &str, identifiers: &[Hit<'_>]) -> Vec<Title> {
             titles.retain(|title| title.is_confirmed || title.style != style);
         }
     }
+    siblings::add(text, &mut titles);
     titles
 }
 
@@ -169,7 +181,7 @@ fn section_end(text: &str, name: usize) -> usize {
     let level = marks.len() - marks.trim_end_matches('#').len();
     if !(1..=MAX_LEVEL).contains(&level) {
         let end = text[name..].find('\n').map_or(text.len(), |length| name + length);
-        let last = entries::item_end(text, title_start(text, name)..end);
+        let last = entries::indented_end(text, title_start(text, name)..end);
         return if last > end { last } else { name };
     }
     let is_next = |at: &usize| text[at + 1..].bytes().take_while(|byte| *byte == b'#').count() <= level;
@@ -177,9 +189,24 @@ fn section_end(text: &str, name: usize) -> usize {
     text[..headings.find(is_next).unwrap_or(text.len())].trim_end().len()
 }
 
+/// Returns the key of the object that an identifier stands in, if that key is a person's name: `'Ann Trew': {'email': …}`.
+fn key_before(text: &str, floor: usize, identifier: &Hit<'_>) -> Option<Title> {
+    let brace = floor + text[floor..identifier.start].rfind(['{', '}'])?;
+    let key = text[floor..=brace].strip_suffix('{')?.trim_end_matches(' ');
+    let key = key.strip_suffix(':').or(key.strip_suffix("=>"))?.trim_end_matches(' ');
+    let quote = key.chars().next_back().filter(|sign| matches!(sign, '"' | '\''))?;
+    let (before, name) = key.strip_suffix(quote)?.rsplit_once(quote)?;
+    if named_lines::leading_person(name) != Some(name) || is_form_heading(name) {
+        return None;
+    }
+    let start = floor + before.len() + 1;
+    Some(Title::new(text, start..start + name.len(), Style::Item, brace + 1, identifier))
+}
+
 /// Returns the line above the labelled ones that an identifier stands in, if that line is a person's name.
-fn title_above(text: &str, identifier: &Hit<'_>) -> Option<Title> {
-    let floor = text.ceil_char_boundary(identifier.start.saturating_sub(MAX_DISTANCE_BYTES));
+fn title_above(text: &str, near: usize, identifier: &Hit<'_>) -> Option<Title> {
+    // The end of a line may read as a name, where its label is cut off.
+    let floor = if near == 0 { 0 } else { near + text[near..identifier.start].find('\n')? + 1 };
     let mut end = identifier.start;
     let mut first_label = None;
     let mut job_lines = 0;

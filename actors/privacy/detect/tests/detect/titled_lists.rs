@@ -7,7 +7,7 @@ const NAMES: [&str; 5] =
     ["Joost Verbeek", "Marit Oldenkamp", "Radoslav Petkov", "Ann Trewin", "Petra Lindqvist"];
 /// What stands before the list, a person's title, a field, and what ends her entry.
 #[rustfmt::skip]
-const LAYOUTS: [[&str; 4]; 16] = [
+const LAYOUTS: [[&str; 4]; 21] = [
     ["", "- NAME\n", "  - KEY: VALUE\n", ""],
     ["", "1. **NAME** (sales)\n", "   * **KEY**: VALUE\n", ""],
     ["", "- NAME\n  - Engineer\n", "  - KEY: VALUE\n", ""],
@@ -21,6 +21,11 @@ const LAYOUTS: [[&str; 4]; 16] = [
     ["", "Record 1\nname: NAME\n", "KEY: VALUE\n", ""],
     ["", "", "KEY: VALUE\n", "name: NAME\n\n"],
     ["", "<p><b>NAME</b><br>\n", "KEY: VALUE<br>\n", "</p>\n"],
+    ["", "<h3>NAME</h3>\n<ul>\n", "<li><b>KEY:</b> VALUE</li>\n", "</ul>\n"],
+    ["", "<div><h4>NAME</h4>\n", "<div><span>KEY:</span> <span>VALUE</span></div>\n", "</div>\n"],
+    ["", "<details><summary>NAME</summary>\n", "<p>KEY: VALUE</p>\n", "</details>\n"],
+    ["", "{'NAME': {", "'KEY': 'VALUE', ", "}}\n"],
+    ["", "const user = {\n  name: 'NAME',\n", "  KEY: 'VALUE',\n", "};\n"],
     ["", "<h3>NAME</h3>\n", "<p>KEY: VALUE</p>\n", ""],
     ["<ul>\n", "<li>NAME<ul>\n", "<li>KEY: VALUE</li>\n", "</ul></li>\n"],
     ["<ul>\n", "<li><strong>NAME</strong>\n<ul>\n", "<li>KEY: VALUE</li>\n", "</ul>\n</li>\n"],
@@ -62,6 +67,7 @@ proptest! {
         for layout in LAYOUTS {
             let text = rendered(layout, &people);
             let findings = Detector::builtin().scan_text(&text, &Hints::default()).unwrap();
+            prop_assert!(findings.iter().all(|finding| !finding.value.contains('\'')), "{}", text);
             let records = findings.chunk_by(|one, next| one.record == next.record);
             let found = Vec::from_iter(records.map(<[_]>::len));
             let counts = people.iter().map(|keys| 1 + keys.iter().filter(|key| **key != "plan").count());
@@ -78,4 +84,18 @@ fn a_town_on_a_line_of_its_own_is_no_title() {
     let findings = Detector::builtin().scan_text(&text, &Hints::default()).unwrap();
     assert_eq!(findings.chunk_by(|one, next| one.record == next.record).count(), 2);
     assert_eq!(findings[0].record, findings[2].record);
+}
+
+#[test]
+fn a_long_entry_has_its_title_and_so_has_one_without_an_identifier() {
+    let notes = ["notes", "remark", "comment", "summary", "history", "topic", "reason"];
+    let people = [[&notes[..], &["phone", "email"]].concat(), vec!["email"], vec!["street", "plan"]];
+    for layout in
+        LAYOUTS.into_iter().filter(|[_, title, ..]| title.starts_with(['-', '#']) || title.starts_with("<h3"))
+    {
+        let text = rendered(layout, &people).replace("gold", &"a remark about an order ".repeat(4));
+        let findings = Detector::builtin().scan_text(&text, &Hints::default()).unwrap();
+        let records = findings.chunk_by(|one, next| one.record == next.record);
+        assert_eq!(Vec::from_iter(records.map(<[_]>::len)), [3, 2, 2], "{text}");
+    }
 }

@@ -6,19 +6,18 @@ use aesp_data_types::rule::is_among;
 use aesp_scan::Hit;
 use aesp_values::{given_names, places, plausible};
 
-use super::{MAX_DISTANCE_BYTES, SUBHEADINGS, Style, Title, is_form_heading};
+use super::{MAX_DISTANCE_BYTES, MAX_ENTRY_BYTES, SUBHEADINGS, Style, Title, is_form_heading};
 
-const CONTAINER_ENDS: [&str; 5] = ["</div", "</li", "</section", "</article", "</td"];
+const CONTAINERS: [&str; 6] = ["div", "li", "section", "article", "td", "details"];
 const TERM_ENDS: [&str; 2] = ["<dt", "</dl"];
 /// What follows a label.
 pub(super) const LABEL_ENDS: [&str; 5] = [":", "</dt", "</th", "</label", "</td><td"];
 
 /// Returns the last heading, line in bold or term before an identifier, if it has the form of a person's name.
-pub(super) fn heading_above(text: &str, identifier: &Hit<'_>) -> Option<Title> {
+pub(super) fn heading_above(text: &str, floor: usize, identifier: &Hit<'_>) -> Option<Title> {
     if !text[identifier.end..].starts_with('<') {
         return None;
     }
-    let floor = text.ceil_char_boundary(identifier.start.saturating_sub(MAX_DISTANCE_BYTES));
     let before = &text[floor..identifier.start];
     let content = |end: usize| {
         let words = before[..end].trim_end();
@@ -48,22 +47,35 @@ pub(super) fn heading_above(text: &str, identifier: &Hit<'_>) -> Option<Title> {
 
 /// Returns where the card ends that has a name: with its container, or at the next term or heading that isn't one of its own.
 pub(super) fn card_end(text: &str, name: usize) -> usize {
-    let below = &text[name..text.floor_char_boundary(name + 2 * MAX_DISTANCE_BYTES)];
-    let is_term = below.find('<').is_some_and(|tag| below[tag..].starts_with("</dt"));
-    let has_list =
-        below.split("</li").next().is_some_and(|item| item.contains("<ul") && !item.contains("</h"));
-    let tags = match (is_term, has_list) {
-        (true, _) => &TERM_ENDS[..],
-        (_, true) => &["</ul"],
-        _ => &CONTAINER_ENDS,
-    };
+    let below = &text[name..text.floor_char_boundary(name + MAX_ENTRY_BYTES)];
     let is_next_heading = |tag: &usize| {
         let content = below[*tag..].split(['>', '<']).nth(2).unwrap_or_default();
         below[tag + "<h".len()..].starts_with(|level: char| level.is_ascii_digit())
             && !is_among(&SUBHEADINGS, content)
     };
     let heading = below.match_indices("<h").map(|(tag, _)| tag).find(is_next_heading);
-    name + tags.iter().filter_map(|tag| below.find(tag)).chain(heading).min().unwrap_or(below.len())
+    let section = &below[..heading.unwrap_or(below.len())];
+    let is_term = section.find('<').is_some_and(|tag| section[tag..].starts_with("</dt"));
+    let end = if is_term {
+        TERM_ENDS.iter().filter_map(|tag| section.find(tag)).min()
+    } else {
+        container_end(section)
+    };
+    name + end.unwrap_or(section.len())
+}
+
+/// Returns where a text closes a container that it hasn't opened.
+fn container_end(text: &str) -> Option<usize> {
+    let mut depth = 0_usize;
+    for (at, _) in text.match_indices('<') {
+        let tag = text[at + 1..].split(['>', ' ', '\n']).next().unwrap_or_default();
+        match tag.strip_prefix('/') {
+            Some(name) if CONTAINERS.contains(&name) && depth == 0 => return Some(at),
+            Some(name) => depth -= usize::from(CONTAINERS.contains(&name)),
+            None => depth += usize::from(CONTAINERS.contains(&tag)),
+        }
+    }
+    None
 }
 
 /// Returns whether an element's content heads what follows it.
@@ -89,7 +101,7 @@ fn has_two_definitions(after: &str) -> bool {
 }
 
 fn is_heading_end(tag: &str) -> bool {
-    matches!(tag.as_bytes(), [b'<', b'/', b'h', b'1'..=b'6', ..])
+    matches!(tag.as_bytes(), [b'<', b'/', b'h', b'1'..=b'6', ..]) || tag.starts_with("</summary>")
 }
 
 fn is_bold_line_end(tag: &str) -> bool {
