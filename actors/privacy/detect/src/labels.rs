@@ -12,7 +12,7 @@ mod records;
 mod signs;
 mod web_keys;
 
-use std::{collections::BTreeMap, mem::take};
+use std::{collections::BTreeMap, mem::take, rc::Rc};
 
 use aesp_data_types::{
     keys::{Key, Keys},
@@ -46,6 +46,7 @@ const SENSITIVE: &str = "sensitive";
 const COOKIES: &str = "cookies";
 const HTTP_ONLY: &str = "httpOnly";
 const NAMING: Uses = Uses::LABEL.and(Uses::KIND);
+const LABELLED: Uses = Uses::VALUE.and(Uses::TEXT);
 
 /// A value that is read as a key.
 #[derive(Clone, Default)]
@@ -194,6 +195,8 @@ struct Scope<'d> {
     is_printed: bool,
     /// In a text, those of the lists that were printed last.
     headings: Option<Headings>,
+    /// What each column is for, if it is or holds rows in which one cell is the key of another.
+    paired_columns: Option<Rc<[Uses]>>,
     /// Whether it is or holds a literal of source code.
     has_literal: bool,
     /// Whether its lists are columns.
@@ -233,6 +236,12 @@ struct Scope<'d> {
 }
 
 impl Scope<'_> {
+    /// Returns the uses that its heading gives to a cell, if this is a row with a pair.
+    fn uses_of_cell(&self, column: Option<usize>, shape: Shape) -> Option<Uses> {
+        let is_cell = self.position.is_some() && shape == Shape::Scalar;
+        if is_cell { self.paired_columns.as_ref()?.get(column?).copied() } else { None }
+    }
+
     fn may_be_headings(&self) -> bool {
         self.uses.has(Uses::HEADINGS.and(Uses::LABEL))
             || self.is_printed
@@ -296,7 +305,8 @@ impl<'d, 'r> Finder<'d, 'r> {
         if scope.has_columns {
             return scope.items.close_columns(self.keys, &mut self.found);
         }
-        if scope.has_names || scope.uses.has(Uses::HEADINGS) {
+        let is_below_headings = scope.paired_columns.is_some() && !scope.items.begins_with_paired_columns();
+        if scope.has_names || scope.uses.has(Uses::HEADINGS) || is_below_headings {
             return;
         }
         scope.items.close(self.keys, scope.number, &mut self.found);
@@ -352,11 +362,14 @@ impl<'d> Visitor for Finder<'d, '_> {
 
     fn enter(&mut self, scope: &mut Scope<'d>, outer: &mut Scope<'d>, member: &Member<'_>) {
         self.members += 1;
-        let uses = Uses::of(member.name());
         let position = match member.step {
             Step::Index(index) if !outer.is_text => Some(index),
             _ => None,
         };
+        let uses = outer.uses_of_cell(position, member.shape).unwrap_or_else(|| Uses::of(member.name()));
+        if member.shape == Shape::List && (position.is_some() || uses.has(Uses::ROWS)) {
+            scope.paired_columns.clone_from(&outer.paired_columns);
+        }
         scope.is_asked = uses.has(NAMING)
             || member.name() == "text"
             || position.is_some_and(|position| outer.items.asks(position, outer.may_be_headings()));
@@ -416,6 +429,15 @@ impl<'d> Visitor for Finder<'d, '_> {
         outer.is_sensitive |= member.name() == SENSITIVE && is_true(member, extent);
         outer.is_cookie |= member.name() == HTTP_ONLY;
         let is_scalar = member.shape == Shape::Scalar;
+        if outer.paired_columns.is_none() && (scope.uses.has(Uses::HEADINGS) || scope.position == Some(0)) {
+            outer.paired_columns = scope.items.paired_columns();
+        }
+        if outer.uses_of_cell(scope.position, member.shape).is_some_and(|uses| uses.has(NAMING.and(LABELLED)))
+        {
+            let label = scope.label.clone();
+            outer.members.add(scope, "", member.shape);
+            scope.label = label;
+        }
         self.close(scope, member.name());
         outer.has_literal |= scope.has_literal;
         if scope.is_coding {

@@ -219,6 +219,13 @@ impl<'t> Table<'t> {
         !self.rows.is_empty() && !pair(&self.header)[0].is_empty() && vocabulary.is_form(&mut rows)
     }
 
+    /// Returns whether the headings say that cells are the names of fields. A row with keys then is no header.
+    pub(super) fn names_fields(&self) -> bool {
+        let has = |test: fn(&str) -> bool| self.keys.iter().any(|key| test(key));
+        let is_described = has(shape::is_key_heading) && has(transposed::describes_fields);
+        self.width() > 2 && !has(str::is_empty) && (has(shape::is_value_heading) || is_described)
+    }
+
     pub(super) fn repeats_header(&self, row: &Row<'_>) -> bool {
         row.texts().eq(self.header.texts())
     }
@@ -240,7 +247,21 @@ impl<'t> Table<'t> {
                 data += usize::from(shape::is_value(text, vocabulary));
             }
         }
-        (data > 0 && data * 2 >= cells) || Transposed::of(self, vocabulary).is_some()
+        (data > 0 && data * 2 >= cells)
+            || self.has_filled_pair(vocabulary)
+            || Transposed::of(self, vocabulary).is_some()
+    }
+
+    /// Returns whether a row has a field's name under a heading such as `key`, and data under one such as `value`.
+    pub(super) fn has_filled_pair(&self, vocabulary: &dyn Vocabulary) -> bool {
+        let cell = |row: &Row<'t>, test: fn(&str) -> bool| {
+            row.texts().zip(&self.keys).filter(|(_, key)| test(key)).map(|(text, _)| text).collect::<Vec<_>>()
+        };
+        let has_keys = |heading: &str| shape::is_key_heading(heading) || shape::is_type_heading(heading);
+        self.rows.iter().take(SAMPLE_ROWS).any(|row| {
+            cell(row, shape::is_value_heading).into_iter().any(shape::is_data)
+                && cell(row, has_keys).into_iter().any(|text| shape::is_key(text, vocabulary))
+        })
     }
 
     /// Returns whether several rows have a name, below a line that can only be a header. Rows with mail addresses need no header.
@@ -289,7 +310,7 @@ impl<'t> Table<'t> {
     }
 
     /// Returns whether one column has the keys of another: `id,field,value`, or `contact_type` with a cell such as `mobile`.
-    fn has_pairs(&self, vocabulary: &dyn Vocabulary) -> bool {
+    pub(super) fn has_pairs(&self, vocabulary: &dyn Vocabulary) -> bool {
         let has_field = |column: usize| {
             let mut cells = self.rows.iter().filter_map(|row| row.cells.get(column));
             cells.any(|cell| vocabulary.is_field(cell.text()))

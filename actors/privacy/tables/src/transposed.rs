@@ -48,11 +48,18 @@ impl<'a, 't> Transposed<'a, 't> {
         let (corner, headings) = table.keys.split_first()?;
         let has_key =
             |row: &&Row<'_>| row.cells.first().is_some_and(|cell| shape::is_key(&cell.key(), vocabulary));
+        let has_default_secret = has_default_secret(table, vocabulary);
         let has_values = |heading: &str| {
-            shape::is_value_heading(heading) || (is_among(&STAGES, heading) && shape::is_key_heading(corner))
+            let is_stage = is_among(&STAGES, heading) && shape::is_key_heading(corner);
+            shape::is_value_heading(heading) || is_stage || (has_default_secret && is_default(heading))
         };
         if headings.iter().any(|heading| has_values(heading)) {
-            let has_stages = !headings.iter().any(|heading| shape::is_value_heading(heading));
+            // The first column then says whose the field is: `customers,last_name,…`.
+            if !shape::is_key_heading(corner) && table.has_pairs(vocabulary) {
+                return None;
+            }
+            let has_stages = headings.iter().any(|heading| is_among(&STAGES, heading))
+                && !headings.iter().any(|heading| shape::is_value_heading(heading));
             let is_other_stage = |key: &str| has_stages && !describes_fields(key) && !is_among(&REMARKS, key);
             let mut is_record: Vec<_> =
                 table.keys.iter().map(|key| has_values(key) || is_other_stage(key)).collect();
@@ -145,6 +152,21 @@ impl<'a, 't> Transposed<'a, 't> {
         }
         records.close_to(depth, span.end);
     }
+}
+
+fn is_default(heading: &str) -> bool {
+    heading.eq_ignore_ascii_case("default")
+}
+
+/// Returns whether a list of settings gives a secret a default with a letter and a digit. Other defaults are mostly types and remarks.
+fn has_default_secret(table: &Table<'_>, vocabulary: &dyn Vocabulary) -> bool {
+    let Some(column) = table.keys.iter().position(|key| is_default(key)) else { return false };
+    let is_made_up = |cell: &Cell<'_>| {
+        let text = cell.text();
+        has_digit(text) && text.contains(char::is_alphabetic) && !text.contains([' ', '('])
+    };
+    let is_secret = |row: &Row<'_>| row.cells.first().is_some_and(|cell| vocabulary.is_secret(&cell.key()));
+    table.rows.iter().any(|row| row.cells.get(column).is_some_and(is_made_up) && is_secret(row))
 }
 
 /// Returns whether a row has a mail address below a known heading.

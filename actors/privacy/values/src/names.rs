@@ -197,6 +197,11 @@ pub fn is_surname_under(key: &str, value: &str) -> bool {
         && !places::names_place(value)
 }
 
+/// Returns whether such a word needs no person's record: its key is never a firm's, or it is a common given name.
+pub fn is_surely_name_under(key: &str, value: &str) -> bool {
+    is_among(&["patient", "student", "passenger"], key) || given_names::has_given_name(value)
+}
+
 /// Returns whether a word that spells a name in another letter case is likely to be that name: it is in capitals, all of a cell, a step of
 /// a path, a handle, greeted, or hardly a word of English.
 pub fn stands_out(text: &str, word: &Range<usize>) -> bool {

@@ -443,7 +443,10 @@ impl<'d> Evidence<'d> {
         scope.table = table;
         let mut label = heading.map(|number| (number, Source::Heading));
         match self.labels.note(self.members) {
-            Some(Note::Label) => scope.key.weak = None,
+            Some(Note::Label) => {
+                scope.key.weak = None;
+                label = None;
+            }
             Some(Note::Value(number)) if self.overrules(self.labels.label(number).key, scope.key, member) => {
                 label = Some((number, Source::Pair));
             }

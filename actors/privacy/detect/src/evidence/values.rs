@@ -192,7 +192,8 @@ impl<'d> Evidence<'d> {
                 self.odd(scope, rule, Kind::Place, leaf)
             }
             (None, Some(rule)) if leaf.form() == Form::Data && names::is_surname_under(name(), leaf.text) => {
-                let kind = if name().eq_ignore_ascii_case("patient") { Kind::Unusual } else { Kind::Name };
+                let kind =
+                    if names::is_surely_name_under(name(), leaf.text) { Kind::Unusual } else { Kind::Name };
                 self.doubt_whole(scope, rule, kind, leaf)
             }
             (None, Some(rule))
@@ -436,6 +437,9 @@ impl<'d> Evidence<'d> {
                 if goods::names_supplier(Self::key_text(&self.labels, scope, leaf)) {
                     scope.shows |= SUPPLIED;
                 }
+            }
+            "PHONE_NUMBER" if goods::names_supplier(Self::key_text(&self.labels, scope, leaf)) => {
+                scope.shows |= SUPPLIED;
             }
             _ if key.names_third_party() => {}
             "PERSON" => {

@@ -1,15 +1,18 @@
 //! What the items of a list say about each other: a first row may be headings, and two items may be a pair.
 
-use std::mem::take;
+use std::{mem::take, rc::Rc};
 
-use aesp_data_types::keys::{Keys, Role};
+use aesp_data_types::{
+    keys::{Keys, Role},
+    member_names::Uses,
+};
 use aesp_records::Form;
 use aesp_values::{
     plausible::{has_digit, is_digits},
     source_code,
 };
 
-use super::{Label, Labels, Scope};
+use super::{LABELLED, Label, Labels, NAMING, Scope};
 use crate::evidence::short_forms;
 
 const MAX_COLUMNS: usize = 2_048;
@@ -80,6 +83,12 @@ fn is_field(label: &Label<'_>) -> bool {
 fn is_padded_title(row: &[Label<'_>]) -> bool {
     let texts = row.iter().filter(|label| !label.text.is_empty());
     row.len() > 2 && texts.count() <= 1 && !row.iter().any(|label| label.key.matters())
+}
+
+fn paired_columns(headings: &[Label<'_>]) -> Option<Rc<[Uses]>> {
+    let uses = || headings.iter().map(|heading| Uses::of(&heading.text));
+    let has = |wanted: Uses| uses().any(|uses| uses.has(wanted));
+    (headings.iter().all(is_heading) && has(NAMING) && has(LABELLED)).then(|| uses().collect())
 }
 
 impl<'d> Items<'d> {
@@ -164,6 +173,15 @@ impl<'d> Items<'d> {
             }
             found.add_table(vec![label], 1, [value]);
         }
+    }
+
+    /// Returns what each column is for, if these are headings of which one has the keys of another: `id`, `field`, `value`.
+    pub(super) fn paired_columns(&self) -> Option<Rc<[Uses]>> {
+        if self.has_container { None } else { paired_columns(&self.labels) }
+    }
+
+    pub(super) fn begins_with_paired_columns(&self) -> bool {
+        paired_columns(&self.first_row).is_some()
     }
 
     pub(super) fn is_list_of_rows(&self) -> bool {

@@ -7,7 +7,7 @@ use aesp_data_types::{
     member_names::Uses,
 };
 use aesp_decode::json::Shape;
-use aesp_values::postal;
+use aesp_values::{given_names, postal};
 
 use super::{Label, Labels, Note, Scope, documents::Document, questions};
 
@@ -110,6 +110,10 @@ impl<'d> Members<'d> {
 
     fn add_label(&mut self, member: &mut Scope<'d>, name: &str, shape: Shape) {
         let Some(label) = member.label.take() else { return };
+        // `Ann Street` only ends like a key.
+        if label.key.matters() && given_names::is_common_full_name(&label.text) {
+            return;
+        }
         let uses = member.uses;
         if member.is_question_id {
             self.id = Some(label.text.clone());

@@ -31,6 +31,7 @@ mod escaped_quotes;
 mod every_format;
 mod exports;
 mod false_escapes;
+mod field_rows;
 mod files;
 mod filled_forms;
 mod folded_lines;

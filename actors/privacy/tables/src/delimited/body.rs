@@ -285,6 +285,9 @@ impl<'t, 'v> Body<'t, 'v> {
     fn is_next_header(&self, row: &Row<'_>, gap: Gap, rest: &Lines<'_>) -> bool {
         let is_heading =
             |text: &str| !text.starts_with(|c: char| c.is_ascii_digit()) && shape::is_label(text);
+        if gap == Gap::None && row.cells.len() <= self.table.width() && self.table.names_fields() {
+            return false;
+        }
         if self.table.rows.is_empty() && self.explains_codes(row) {
             return true;
         }
