@@ -1,4 +1,4 @@
-//! Finds a part of a document's full name in its sentences: `Smith`, where `John Smith` is hidden. An everyday word needs a title or a
+//! Finds a part of a document's full name in its sentences and cells: `Smith`, where `John Smith` is hidden. An everyday word needs a title or a
 //! greeting: `Mr Price`.
 
 use std::{cell::OnceCell, ops::Range, sync::Arc};
@@ -32,10 +32,14 @@ impl<'d> Addressed<'d> {
     #[inline]
     pub(crate) fn find(&self, text: &str, mut found: impl FnMut(Range<usize>)) {
         let bytes = text.as_bytes();
-        if !self.has_names || text.len() < "Mr Li".len() || memchr::memchr(b' ', bytes).is_none() {
+        if !self.has_names || text.len() < "Ann".len() {
             return;
         }
         let may_be_capital = |at: &usize| matches!(bytes[*at], b'A'..=b'Z' | 0xc3..=0xd4);
+        let is_one_word = || may_be_capital(&0) && !text.contains(char::is_numeric);
+        if memchr::memchr(b' ', bytes).is_none() && !is_one_word() {
+            return;
+        }
         let is_in_word = |sign: char| sign.is_alphanumeric() || sign == '-';
         for start in (0..bytes.len()).filter(may_be_capital).filter(|at| !text[..*at].ends_with(is_in_word)) {
             let after = &text[start..];

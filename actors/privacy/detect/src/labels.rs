@@ -195,8 +195,8 @@ struct Scope<'d> {
     is_printed: bool,
     /// In a text, those of the lists that were printed last.
     headings: Option<Headings>,
-    /// What each column is for, if it is or holds rows in which one cell is the key of another.
-    paired_columns: Option<Rc<[Uses]>>,
+    /// Set if it is or holds rows below headings. It has each column's uses if one cell is the key of another.
+    columns: Option<Rc<[Uses]>>,
     /// Whether it is or holds a literal of source code.
     has_literal: bool,
     /// Whether its lists are columns.
@@ -236,10 +236,21 @@ struct Scope<'d> {
 }
 
 impl Scope<'_> {
+    /// Returns it as the headings of the rows after it, if it is a list of those.
+    fn as_columns(&self) -> Option<Rc<[Uses]>> {
+        if self.uses.has(Uses::HEADINGS) {
+            self.items.paired_columns().or_else(|| self.items.are_headings().then(Rc::default))
+        } else if self.position == Some(0) {
+            self.items.paired_columns()
+        } else {
+            None
+        }
+    }
+
     /// Returns the uses that its heading gives to a cell, if this is a row with a pair.
     fn uses_of_cell(&self, column: Option<usize>, shape: Shape) -> Option<Uses> {
         let is_cell = self.position.is_some() && shape == Shape::Scalar;
-        if is_cell { self.paired_columns.as_ref()?.get(column?).copied() } else { None }
+        if is_cell { self.columns.as_ref()?.get(column?).copied() } else { None }
     }
 
     fn may_be_headings(&self) -> bool {
@@ -305,7 +316,7 @@ impl<'d, 'r> Finder<'d, 'r> {
         if scope.has_columns {
             return scope.items.close_columns(self.keys, &mut self.found);
         }
-        let is_below_headings = scope.paired_columns.is_some() && !scope.items.begins_with_paired_columns();
+        let is_below_headings = scope.columns.is_some() && !scope.items.begins_with_paired_columns();
         if scope.has_names || scope.uses.has(Uses::HEADINGS) || is_below_headings {
             return;
         }
@@ -368,7 +379,7 @@ impl<'d> Visitor for Finder<'d, '_> {
         };
         let uses = outer.uses_of_cell(position, member.shape).unwrap_or_else(|| Uses::of(member.name()));
         if member.shape == Shape::List && (position.is_some() || uses.has(Uses::ROWS)) {
-            scope.paired_columns.clone_from(&outer.paired_columns);
+            scope.columns.clone_from(&outer.columns);
         }
         scope.is_asked = uses.has(NAMING)
             || member.name() == "text"
@@ -429,8 +440,8 @@ impl<'d> Visitor for Finder<'d, '_> {
         outer.is_sensitive |= member.name() == SENSITIVE && is_true(member, extent);
         outer.is_cookie |= member.name() == HTTP_ONLY;
         let is_scalar = member.shape == Shape::Scalar;
-        if outer.paired_columns.is_none() && (scope.uses.has(Uses::HEADINGS) || scope.position == Some(0)) {
-            outer.paired_columns = scope.items.paired_columns();
+        if outer.columns.is_none() {
+            outer.columns = scope.as_columns();
         }
         if outer.uses_of_cell(scope.position, member.shape).is_some_and(|uses| uses.has(NAMING.and(LABELLED)))
         {

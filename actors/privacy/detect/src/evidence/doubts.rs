@@ -5,6 +5,7 @@ mod kind;
 use std::{collections::BTreeMap, mem::take, ops::Range, sync::Arc};
 
 use aesp_data_types::keys::Stem;
+use aesp_data_types::member_names::Uses;
 use aesp_decode::json::Leaf;
 use aesp_records::Form;
 use aesp_scan::{Basis, Hit, rule_names};
@@ -41,6 +42,8 @@ struct Doubt<'d> {
     shows: u32,
     /// Whether it may be whom an address is for: a name, and neither it nor its record is that of a place or a machine.
     may_be_addressee: bool,
+    /// Whether its key is one such as `name`, under which a pair has its label.
+    may_be_label: bool,
 }
 
 /// What the cells of one column have shown.
@@ -336,6 +339,7 @@ impl<'d> Evidence<'d> {
             column: scope.column,
             shows: 0,
             may_be_addressee: false,
+            may_be_label: scope.uses.has(Uses::LABEL),
         };
         if matches!(kind, Kind::AmongHidden | Kind::LowerCase) {
             return self.doubts.unsettled.push(doubt);
@@ -366,6 +370,7 @@ impl<'d> Evidence<'d> {
                 first += 1;
                 continue;
             }
+            let shows = if doubt.may_be_label || shows & PERSONAL == 0 { shows } else { shows & !PAIR };
             doubt.shows = if is_hidden_row && doubt.kind.is_remembered() { shows | PERSONAL } else { shows };
             if doubt.kind == Kind::FullName
                 && goods::is_nobody(&self.doubts.values[doubt.value.clone()], shows, &self.doubts.address)

@@ -91,3 +91,33 @@ fn one_word_is_a_students_name_and_a_suppliers_number_makes_no_person() {
         "name,price,supplier_phone\nOak Sofa,300,«PHONE_NUMBER 0331 278190»\n",
     ]);
 }
+
+#[test]
+fn a_role_in_the_first_cell_takes_no_heading_from_the_second() {
+    let rows =
+        r#"[["Manager","«PERSON Petkov»"],["Owner","«PERSON Trewin»"],["Student","«PERSON Okonkwo»"]]"#;
+    check_marked(&[&format!(r#"{{"columns":["role","surname"],"rows":{rows}}}"#)], mask);
+}
+
+#[test]
+fn a_value_beside_a_name_in_halves_makes_no_pair() {
+    check_texts(&[
+        "first,last,email,value\n«PERSON Ingeborg»,«PERSON Haugland»,«EMAIL_ADDRESS a@x.example»,101\n",
+    ]);
+}
+
+#[test]
+fn a_word_of_a_hidden_name_is_masked_as_a_whole_string() {
+    check_marked(
+        &[r#"{"assignee":"«PERSON Chiamaka Okonkwo»","sort":"«PERSON Okonkwo»","state":"Open"}"#],
+        mask,
+    );
+}
+
+#[test]
+fn a_trimmed_header_of_psql_is_no_services_log() {
+    check_texts(&[
+        "product  | total | zip\n----------+-------+-------\n Red Lamp | 11.50 | «LOCATION 02131»\n",
+        "role    | plan | password\n---------+------+----------\n Manager | gold | «PASSWORD Wint3rCo99»\n",
+    ]);
+}

@@ -30,6 +30,9 @@ pub(super) fn read<'t>(input: Input<'t, '_>, is_source: bool, records: &mut Reco
         let opens = |length: &usize| opens_format(&line[*length..], input.vocabulary);
         let prefix = || if is_source { None } else { prefix_length(line).filter(opens) };
         let Some(length) = margin_length(line).filter(opens).or_else(prefix) else { continue };
+        if heads_columns(&line[..length], &text[at..]) {
+            continue;
+        }
         if let Some(earlier) = pending.take() {
             read_prefixed(input.part(earlier..start), records);
         }
@@ -54,6 +57,13 @@ pub(super) fn read<'t>(input: Input<'t, '_>, is_source: bool, records: &mut Reco
     if let Some(start) = pending {
         read_prefixed(Input { start, ..input }, records);
     }
+}
+
+/// Returns whether what reads as a service's name is the first heading of psql's table, whose indentation was trimmed.
+fn heads_columns(margin: &str, below: &str) -> bool {
+    margin.trim_ascii_end().ends_with('|')
+        && below.starts_with('-')
+        && below.trim_start_matches('-').starts_with(['+', '|'])
 }
 
 fn read_prefixed<'t>(input: Input<'t, '_>, records: &mut Records<'t>) {
