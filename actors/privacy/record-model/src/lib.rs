@@ -6,6 +6,7 @@ pub mod escaped_letters;
 mod generated;
 pub mod headings;
 mod model;
+pub mod notices;
 pub mod testing;
 pub mod titles;
 pub mod words;

@@ -27,6 +27,7 @@ mod slots;
 mod sql_cases;
 mod statement_logs;
 
+pub use aesp_record_model::notices::is_notice;
 pub use aesp_record_model::{
     Container, Encoding, Escapes, Event, Form, Key, MAX_NESTING, QUOTE_REFERENCES, Records, SqlNotation,
     Value, Vocabulary,

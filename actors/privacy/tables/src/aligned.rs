@@ -21,6 +21,7 @@ use super::{
 const MAX_OTHER_LINES: usize = 2;
 /// How pandas ends the header of a table whose further columns follow below.
 const CONTINUED: &str = "  \\";
+const PROMPTS: [&str; 4] = ["$ ", ">>> ", "sqlite> ", "mysql> "];
 
 pub(super) fn read<'t>(candidate: &Candidate<'t, '_>) -> Option<Table<'t>> {
     let mut table = read_block(candidate, false)?;
@@ -83,7 +84,11 @@ fn read_block<'t>(candidate: &Candidate<'t, '_>, continues: bool) -> Option<Tabl
     }
     let is_blank = |line: &Slice<'_>| line.text.trim_ascii().is_empty();
     let block = lines.clone().take(SAMPLE_ROWS).skip_while(is_blank).take_while(|next| !is_blank(next));
+    let block = block.enumerate().take_while(|(index, next)| {
+        *index == 0 || !(is_banner(next.text) || heads_next(next.text, line.text, candidate.vocabulary))
+    });
     let mut sample: Vec<_> = block
+        .map(|(_, next)| next)
         .filter(|next| {
             let is_aligned =
                 if has_types { !next.text.starts_with('#') } else { looks_aligned(next.text, line.text) };
@@ -139,7 +144,7 @@ fn has_signs_in_headings(line: &str, vocabulary: &dyn Vocabulary) -> bool {
         return false;
     }
     let is_key = |text: &str| shape::is_key(text, vocabulary);
-    let phrases = line.split("  ").map(str::trim_ascii).filter(|phrase| !phrase.is_empty());
+    let phrases = phrases(line);
     if phrases.clone().all(|phrase| phrase.ends_with(':')) {
         return !phrases.clone().any(|phrase| heads_block(phrase.trim_end_matches(':')));
     }
@@ -197,6 +202,33 @@ fn is_footer(line: &str) -> bool {
         || (line.starts_with("Name: ") && line.contains(", dtype: "))
 }
 
+/// Returns whether a line stands between the outputs of two commands: a prompt, or a title between rules.
+fn is_banner(line: &str) -> bool {
+    let is_title = ["==", "--- "].iter().any(|rule| line.starts_with(rule)) && line.ends_with(['=', '-']);
+    (is_title || PROMPTS.iter().any(|prompt| line.starts_with(prompt))) && !has_gap(line)
+}
+
+/// Returns whether a line heads another table wherever it stands: it has only labels, and two are fields. In a table of fields and
+/// their values, a row may have those too.
+fn heads_next(line: &str, header: &str, vocabulary: &dyn Vocabulary) -> bool {
+    // `Ann Street` ends like a key.
+    let is_field = |phrase: &str| {
+        let is_capitalised =
+            phrase.split_once(' ').is_some_and(|(_, rest)| rest.contains(char::is_uppercase));
+        !is_capitalised && shape::is_key(phrase, vocabulary) && vocabulary.is_field(phrase)
+    };
+    !has_digit(line)
+        && phrases(line).all(shape::is_label)
+        && phrases(line).filter(|phrase| is_field(phrase)).count() > 1
+        && phrases(header).any(is_field)
+        && !phrases(header).any(shape::is_value_heading)
+}
+
+/// Returns the parts of a line between its gaps.
+fn phrases(line: &str) -> impl Iterator<Item = &str> + Clone {
+    line.split("  ").map(str::trim_ascii).filter(|phrase| !phrase.is_empty())
+}
+
 /// Returns whether a line has a wide gap, or ends where the header does.
 fn looks_aligned(line: &str, header: &str) -> bool {
     let ends_alike = |measure: Measure| measure.width(line) == measure.width(header);
@@ -224,7 +256,6 @@ fn is_promising(header: Slice<'_>, rest: &Lines<'_>, candidate: &Candidate<'_, '
     if !(has_gap(header.text) || looks_aligned(next.text, header.text)) || candidate.continues_code() {
         return false;
     }
-    let mut phrases = header.text.split("  ").map(str::trim_ascii).filter(|phrase| !phrase.is_empty());
     let names_key = |phrase: &str| {
         let is_known = |text: &str| shape::is_key(text, candidate.vocabulary);
         is_known(phrase)
@@ -239,7 +270,7 @@ fn is_promising(header: Slice<'_>, rest: &Lines<'_>, candidate: &Candidate<'_, '
     };
     // pandas numbers the columns of a transposed frame.
     let searched = if header.text.trim_ascii().starts_with('0') { SAMPLE_ROWS } else { 2 };
-    phrases.any(names_key) || rest.clone().take(searched).any(begins_with_key)
+    phrases(header.text).any(names_key) || rest.clone().take(searched).any(begins_with_key)
 }
 
 /// Returns whether a line of one cell is a footer or a note rather than a value.
@@ -289,6 +320,7 @@ impl<'t> Body<'t, '_> {
         let mut regular = 0;
         let mut others = 0;
         let mut is_after_gap = false;
+        let header = &lines.text[self.table.header.span.clone()];
         while self.table.rows.len() < limit
             && others <= MAX_OTHER_LINES
             && let Some(line) = lines.next()
@@ -304,7 +336,7 @@ impl<'t> Body<'t, '_> {
             {
                 break;
             }
-            if line.text.trim_ascii().is_empty() || shape::is_rule(line.text) {
+            if line.text.trim_ascii().is_empty() || shape::is_rule(line.text) || is_banner(line.text) {
                 is_after_gap = true;
                 continue;
             }
@@ -314,7 +346,9 @@ impl<'t> Body<'t, '_> {
             let placed = self.columns.place(line);
             let filled = placed.row.filled().count();
             let is_repeat = self.table.repeats_header(&placed.row);
-            if !is_repeat && is_after_gap && self.is_next_header(&placed.row, &lines) {
+            let is_header = (is_after_gap && self.is_next_header(&placed.row, &lines))
+                || (!self.table.rows.is_empty() && heads_next(line.text, header, self.vocabulary));
+            if !is_repeat && is_header {
                 break;
             }
             let is_row = !is_repeat && !is_sentence(line.text) && !heads_page(line.text);

@@ -1,5 +1,7 @@
 //! Lines, without what `cat -n`, `grep` and `diff` put before them.
 
+use aesp_record_model::{notices, words::after_lettered_number};
+
 use super::slice::Slice;
 
 const MAX_PATH_BYTES: usize = 256;
@@ -19,6 +21,8 @@ pub(super) enum Margin<'t> {
     Diff,
     /// The `>` of a quotation.
     Quotation,
+    /// The time that `docker logs -t` and CI logs print.
+    Time,
 }
 
 impl<'t> Margin<'t> {
@@ -27,6 +31,7 @@ impl<'t> Margin<'t> {
         match line.text.as_bytes() {
             [b'+', next, ..] if next.is_ascii_alphabetic() || b"\"|".contains(next) => Self::Diff,
             [b'>', b' ', ..] => Self::Quotation,
+            [b'2', ..] if after_time(line).is_some() => Self::Time,
             // A log's date or time.
             [b'0'..=b'9', _, _, _, b'-', b'0'..=b'9', _, b'-', ..]
             | [b'0'..=b'9', _, b':', b'0'..=b'9', _, b':', ..] => Self::None,
@@ -54,7 +59,7 @@ impl<'t> Margin<'t> {
         match self {
             Self::None => Some(line),
             _ if line.text.is_empty() => Some(line),
-            Self::Number | Self::Path { .. } if line.text == "--" => Some(nothing),
+            _ if notices::stands_for_lines(line.text) => Some(nothing),
             Self::Number if line.text.trim_ascii().bytes().all(|byte| byte.is_ascii_digit()) => Some(nothing),
             Self::Number => after_number(line),
             Self::Path { path, has_number } => {
@@ -71,13 +76,25 @@ impl<'t> Margin<'t> {
                 }
                 _ => None,
             },
+            Self::Time => after_time(line),
             Self::Quotation => line.between("> ", "").or_else(|| line.between(">", "")),
         }
     }
 }
 
+/// Returns what follows a time such as `2026-01-02T10:00:00.123Z` and its space.
+fn after_time(line: Slice<'_>) -> Option<Slice<'_>> {
+    let rest = line.text.trim_start_matches(|sign: char| sign.is_ascii_digit() || "-:.T".contains(sign));
+    let is_time = line.text.len() - rest.len() >= "2026-01-02T10:00:00".len();
+    let content = rest.strip_prefix("Z ")?;
+    is_time.then(|| line.keep_end(content))
+}
+
 /// Returns what follows a line number and its separator.
 fn after_number(line: Slice<'_>) -> Option<Slice<'_>> {
+    if let Some(rest) = after_lettered_number(line.text) {
+        return Some(line.keep_end(rest));
+    }
     let number = line.text.trim_ascii_start();
     let rest = number.trim_start_matches(|c: char| c.is_ascii_digit());
     if rest.len() == number.len() {
@@ -112,18 +129,14 @@ impl<'t> Lines<'t> {
     pub(super) fn peek(&self) -> Option<Slice<'t>> {
         self.clone().next()
     }
-}
 
-impl<'t> Iterator for Lines<'t> {
-    type Item = Slice<'t>;
-
-    fn next(&mut self) -> Option<Slice<'t>> {
+    /// Returns the next line with its margin, and where the one after it begins.
+    fn whole_line(&self) -> Option<(Slice<'t>, usize)> {
         if self.is_at_end() {
             return None;
         }
         let rest = &self.text.as_bytes()[self.at..];
         let length = memchr::memchr2(b'\n', b'\r', rest).unwrap_or(rest.len());
-        let line = self.margin.strip(Slice::new(self.text, self.at..self.at + length))?;
         let break_length = match rest[length..] {
             [] => 0,
             // Python's `csv` writes this to a file that is open as text on Windows.
@@ -131,7 +144,22 @@ impl<'t> Iterator for Lines<'t> {
             [b'\r', b'\n', ..] => 2,
             _ => 1,
         };
-        self.at += length + break_length;
-        Some(line)
+        Some((Slice::new(self.text, self.at..self.at + length), self.at + length + break_length))
+    }
+}
+
+impl<'t> Iterator for Lines<'t> {
+    type Item = Slice<'t>;
+
+    fn next(&mut self) -> Option<Slice<'t>> {
+        loop {
+            let (whole, next) = self.whole_line()?;
+            if !notices::is_notice(whole.text) {
+                let line = self.margin.strip(whole)?;
+                self.at = next;
+                return Some(line);
+            }
+            self.at = next;
+        }
     }
 }

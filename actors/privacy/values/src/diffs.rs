@@ -5,6 +5,7 @@ use std::{
     sync::LazyLock,
 };
 
+use aesp_records::is_notice;
 use regex::Regex;
 
 use crate::{passwords, plausible};
@@ -14,9 +15,12 @@ pub const CUT_BYTES: RangeInclusive<usize> = 76..=80;
 /// Git drops that too, so a padded row may be cut at any length.
 pub const PADDING: &str = "  ";
 
-/// A hunk's heading, or the line that `grep` prints between its passages.
-static GAPS: LazyLock<Regex> =
-    LazyLock::new(|| Regex::new(r"\n(?:@@ -[0-9, +]+@@ ?([^\r\n]*)|--)\r?\n").expect("the pattern is valid"));
+/// A hunk's heading, the line that `grep` prints between its passages, or what may be a tool's notice that it has left lines out.
+static GAPS: LazyLock<Regex> = LazyLock::new(|| {
+    let notice = r"[.…\[(<-][^\r\n]*?(?i-u:truncated|omitted|hidden|skipped|more|snip)[^\r\n]*";
+    Regex::new(&format!(r"\n(?:@@ -[0-9, +]+@@ ?([^\r\n]*)|--|({notice}))\r?\n"))
+        .expect("the pattern is valid")
+});
 
 /// The `value` of a pair, with the marks of YAML, JSON or XML, or an indented word of a block.
 static VALUE: LazyLock<Regex> = LazyLock::new(|| {
@@ -26,7 +30,8 @@ static VALUE: LazyLock<Regex> = LazyLock::new(|| {
 
 /// Returns the runs of lines that follow each other in the original too, if a text has several.
 pub fn passages(text: &str) -> Vec<Range<usize>> {
-    let mut ends: Vec<_> = GAPS.find_iter(text).flat_map(|gap| [gap.start(), gap.end()]).collect();
+    let gaps = GAPS.captures_iter(text).filter(|gap| gap.get(2).is_none_or(|line| is_notice(line.as_str())));
+    let mut ends: Vec<_> = gaps.map(|gap| gap.get_match()).flat_map(|gap| [gap.start(), gap.end()]).collect();
     if !ends.is_empty() {
         ends.push(text.len());
     }

@@ -102,3 +102,48 @@ fn a_secrets_data_is_found_without_its_kind() {
         "+++ b/settings.yaml\n@@ -9,2 +9,2 @@ data:\n+  mode: readonly\n+  level: Standard\n",
     ]);
 }
+
+#[test]
+fn a_lettered_number_or_a_time_is_no_part_of_the_first_cell() {
+    check_texts(&[
+        "L1: password,id\nL2: «PASSWORD Tulp4413xq»,6\nL3: «PASSWORD sunflower»,2\n",
+        "L9: [\nL10:   {\nL11:     \"id\": 2,\nL12:     \"surname\": \"«PERSON Haugland»\"\nL13:   }\nL14: ]\n",
+        "2026-01-02T10:00:00.123Z password,id\n2026-01-02T10:00:00.124Z «PASSWORD Tulp4413xq»,6\n",
+    ]);
+}
+
+#[test]
+fn a_tools_notice_is_no_row_and_ends_no_table() {
+    check_texts(&[
+        "id  last_name\n1   «PERSON Oldenkamp»\n... (truncated)\n7   «PERSON Vlaicu»\nExit code: 0\n",
+        "last_name,plan\n«PERSON Oldenkamp»,gold\n[Output truncated: 4,200 more characters]\n«PERSON More»,gold\n",
+        "     1\tlast_name,plan\n     2\t«PERSON Oldenkamp»,gold\n... [120 lines truncated] ...\n   123\t«PERSON Vlaicu»,gold\n",
+        "[\n[\"last_name\", \"plan\"],\n[\"«PERSON Oldenkamp»\", \"gold\"],\n[truncated]\nExit code: 0\n[\"«PERSON Vlaicu»\", \"gold\"]\n]\n",
+    ]);
+}
+
+#[test]
+fn numbered_lines_go_on_after_a_gap_and_before_a_digit() {
+    check_texts(&[
+        "1:| id | last_name |\n2:|---|---|\n3:| 1 | «PERSON Oldenkamp» |\n--\n30:| 4 | «PERSON Vlaicu» |\n",
+        "1:id  last_name\n2:--  ---------\n3:1   «PERSON Oldenkamp»\n...\n9:7   «PERSON Vlaicu»\n",
+    ]);
+}
+
+#[test]
+fn each_of_several_outputs_keeps_its_own_headings() {
+    check_texts(&[
+        "id  last_name   dob\n1   «PERSON Oldenkamp»   «DATE_OF_BIRTH 1981-01-02»\nplan  dob         first_name\ngold  «DATE_OF_BIRTH 1984-07-08»  «PERSON Oyelaran»\n",
+        "id  last_name   plan\n1   «PERSON Oldenkamp»   gold\n$ cat b\nplan  seats       first_name\ngold  12          «PERSON Oyelaran»\n",
+        "[\n[\"id\", \"last_name\"],\n[\"1\", \"«PERSON Oldenkamp»\"]\n]\nSELECT id, last_name\nFROM customers\nWHERE id = 1;\n",
+    ]);
+}
+
+#[test]
+fn a_list_of_lists_in_a_program_has_its_headings() {
+    check_texts(&[
+        "import csv\n\ndef save(out):\n    rows = [\n        [\"last_name\", \"password\", \"age\"],\n        [\"«PERSON Oldenkamp»\", \"«PASSWORD Tulp4413xq»\", 41],\n    ]\n    out.writerows(rows)\n",
+        "import x from 'x';\nexport function f(row) {\n  return [['Last name', 'Total'], [row.lastName, sum]];\n}\n",
+        "import x from 'x';\nexport function f() {\n  return [['password', 'confirm'], ['token', 'expires']];\n}\n",
+    ]);
+}

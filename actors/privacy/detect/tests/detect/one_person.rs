@@ -76,6 +76,8 @@ fn a_record_ends_where_lines_are_left_out() {
         "+++ b/a.yaml\n@@ -1 +1 @@\n - full_name: Bob Yeo\n+  team: dev\n@@ -13 +13 @@\n   dob: 1984-03-09\n   email: a@x.org\n",
         "+++ b/a.toml\n@@ -13 +13 @@ full_name = \"Bob Yeo\"\n dob = \"1984-03-09\"\n email = \"a@x.org\"\n",
         "+++ b/a.json\n@@ -1 +1 @@\n {\n  \"full_name\": \"Bob Yeo\",\n@@ -13 +13 @@\n  \"dob\": \"1984-03-09\",\n  \"email\": \"a@x.org\"\n }\n",
+        "- full_name: Bob Yeo\n... [5 lines truncated] ...\n  dob: 1984-03-09\n  email: a@x.org\n",
+        "{\n \"full_name\": \"Bob Yeo\",\n… 9 more lines\n \"dob\": \"1984-03-09\",\n \"email\": \"a@x.org\"\n}\n",
         "<p>\n<full_name>Bob Yeo</full_name>\n--\n<dob>1984-03-09</dob>\n<email>a@x.org</email>\n</p>\n",
     ] {
         assert_eq!(hers(file), ["1984-03-09"], "{file}");

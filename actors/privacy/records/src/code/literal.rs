@@ -16,6 +16,7 @@ use std::{borrow::Cow, ops::Range};
 use aesp_record_model::{
     Container, Escapes, Form, Input, Key, MAX_NESTING, Records, Value,
     bytes::{after_spaces, closer_of, is_word_byte, line_end, run_end, window},
+    notices,
 };
 
 use self::{
@@ -195,6 +196,12 @@ impl<'t, 'r> Reader<'t, 'r> {
                 [b',' | b';', ..] => {
                     expects_item = true;
                     self.at += 1;
+                }
+                [b'\n', next, ..]
+                    if next != b' '
+                        && let Some(end) = notices::notice_end(self.text, self.at + 1) =>
+                {
+                    self.skip_to(end);
                 }
                 // The next line of a log, after one that was cut off.
                 [b'\n', next, ..] if frame.is_inline && !expects_item && !b" \t,)]}".contains(&next) => {

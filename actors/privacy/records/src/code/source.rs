@@ -5,6 +5,7 @@ mod calls;
 mod clause;
 mod constants;
 mod form_fields;
+mod rows;
 mod statements;
 #[cfg(test)]
 #[path = "../../tests/unit/source.rs"]
@@ -68,6 +69,7 @@ pub(crate) fn source<'t>(
         outer: Vec::new(),
         passages: Vec::new(),
         data_end: input.start,
+        lists_end: input.start,
         was_at_margin: false,
     };
     reader.nesting.push(None, Container::Record, input.start);
@@ -153,6 +155,8 @@ struct Reader<'t, 'v, 'r> {
     passages: Vec<Passage>,
     /// Where the last lines of data end.
     data_end: usize,
+    /// Where the last list ends that was tried as a table. Those inside it aren't, which keeps the time linear.
+    lists_end: usize,
     /// Whether the last line began without indentation.
     was_at_margin: bool,
 }
@@ -172,7 +176,11 @@ impl<'t> Reader<'t, '_, '_> {
             Kind::Text { escapes, is_formatted } => self.string(token, escapes, is_formatted),
             Kind::Pattern => self.frame.clause.set_name(None, false),
             Kind::Sign => match spelled {
-                "(" | "[" | "{" => return self.enter(token.start),
+                "[" => {
+                    self.find_rows(token.start);
+                    return self.enter(token.start);
+                }
+                "(" | "{" => return self.enter(token.start),
                 ")" | "]" | "}" => return self.close(token.start),
                 "," => return self.comma(),
                 ";" => return self.semicolon(token.end),

@@ -1,6 +1,6 @@
 //! Splits a text into lines, without what `git diff`, `cat -n`, `grep` and mail programs put before them.
 
-use aesp_record_model::Input;
+use aesp_record_model::{Input, words::after_lettered_number};
 
 use super::markup;
 
@@ -83,7 +83,8 @@ impl Iterator for Lines<'_> {
         let line = markup::trim_start_styles(rest[..length].trim_start_matches('\u{feff}'));
         let (file, line) = split_file(line).unwrap_or(("", line));
         let begins_file = std::mem::replace(&mut self.file, file) != file;
-        let line = without_quoting(without_number(line).unwrap_or(line));
+        let line =
+            without_quoting(without_number(line).or_else(|| after_lettered_number(line)).unwrap_or(line));
         let start = line_end - line.len();
         let line = markup::trim_end_styles(line.trim_end()).trim_end();
         let end = start + line.len();

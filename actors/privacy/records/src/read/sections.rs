@@ -5,6 +5,8 @@ use std::ops::Range;
 use aesp_record_model::{
     Input,
     bytes::{after_spaces, line_end, run_end, window},
+    notices,
+    words::after_lettered_number,
 };
 
 use crate::code::Syntax;
@@ -31,8 +33,12 @@ pub(super) enum Margin<'t> {
 }
 
 impl Margin<'_> {
-    /// Returns how many bytes of a line are its margin, or `None` if it has none.
+    /// Returns how many bytes of a line are its margin, or `None` if it has none. A tool's notice is all margin.
     pub(super) fn length(self, line: &str) -> Option<usize> {
+        self.own_length(line).or_else(|| notices::stands_for_lines(line).then_some(line.len()))
+    }
+
+    fn own_length(self, line: &str) -> Option<usize> {
         match self {
             Self::Diff => match line.as_bytes() {
                 // Git ends a hunk's heading with an earlier line of the file.
@@ -65,18 +71,27 @@ impl Margin<'_> {
 }
 
 fn number_length(line: &str) -> Option<usize> {
+    if let Some(rest) = after_lettered_number(line) {
+        return Some(line.len() - rest.len());
+    }
     let bytes = line.as_bytes();
     let start = after_spaces(bytes, 0);
     let end = run_end(bytes, start, |byte| byte.is_ascii_digit());
     match bytes[end..] {
         _ if end == start || end - start > 7 => None,
         // A time or a date.
-        [b':' | b'-', b'0'..=b'9', ..] => None,
+        [b':', b'0'..=b'9', b'0'..=b'9', b':', ..] | [b'-', b'0'..=b'9', b'0'..=b'9', b'-', ..] => None,
         [b':' | b'|', b' ', b'!'..=b'~', ..] => Some(end + 2),
         [b'\t' | b':' | b'-' | b'|', ..] => Some(end + 1),
         [b' ', b'|', ..] => Some(end + 2),
         _ => line[end..].starts_with('→').then_some(end + '→'.len_utf8()),
     }
+}
+
+/// Returns whether a line begins with its number, and not with a time or a range: `9:30`, `1-5`.
+fn has_certain_number(line: &str) -> bool {
+    number_length(line)
+        .is_some_and(|length| !matches!(line.as_bytes()[length - 1..], [b':' | b'-', b'0'..=b'9', ..]))
 }
 
 /// Returns the sections of a text, in order.
@@ -207,18 +222,20 @@ impl<'t> Finder<'t> {
     fn listing(&mut self, line: &str, previous: &str) -> Option<Section> {
         if let Some(path) = path(line) {
             let margin = Margin::Path(path.len());
-            let range = self.lines(|line, _| line.starts_with(path) && margin.length(line).is_some());
+            let range = self.lines(|line, _| {
+                (line.starts_with(path) && margin.length(line).is_some()) || notices::stands_for_lines(line)
+            });
             return Some(Section { range, syntax: syntax_of_file(path), margin: Some(margin) });
         }
         // The rows of a table are numbered too, but they follow its heading or another row.
         let title = previous.trim_ascii();
         let may_begin =
             (title.is_empty() && !self.follows_row) || (title.ends_with(':') && title.contains('.'));
-        if !may_begin || number_length(line).is_none() {
+        if !may_begin || !has_certain_number(line) {
             return None;
         }
         number_length(&self.text[self.at + line.len()..])?;
-        let range = self.lines(|line, _| number_length(line).is_some());
+        let range = self.lines(|line, _| Margin::Number.length(line).is_some());
         Some(Section { range, syntax: None, margin: Some(Margin::Number) })
     }
 }
