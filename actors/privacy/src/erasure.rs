@@ -9,7 +9,7 @@ use std::collections::BTreeSet;
 use aesp_proto::{Error, PrincipalId, SessionId, TenantId, Timestamp, v1::SubjectRequestKind};
 use aesp_storage::{Store, TenantKeys, Transaction, encode};
 
-pub(crate) use self::unlinked::{EXPIRY, OMITTED};
+pub(crate) use self::unlinked::{EXPIRY, OMITTED, UNDER_TENANTS_TYPES};
 use self::{
     copies::{Copies, Values},
     unlinked::Survey,

@@ -7,6 +7,7 @@
 //! All this is a guess, which is good enough to erase by. An export relies only on [`Link::Certain`].
 
 mod asked;
+mod changes;
 mod conflicts;
 mod covers;
 mod earlier;
@@ -151,6 +152,7 @@ impl Owners {
             events::link(&mut owners.values, raw, &parties);
             mails::link(&mut owners.values, raw, &parties);
             log_lines::link(&mut owners.values, raw, &parties);
+            changes::link(&mut owners.values, raw, &parties);
         }
         asked::link(&mut owners.values, &parties, &look_up.subjects, |finding| {
             look_up.types.contains(&finding.data_type.name)

@@ -7,7 +7,7 @@ use aesp_proto::v1::{ExportDataSubjectResponse, SubjectReview};
 use serde_json::Value;
 
 use crate::{
-    erasure::{EXPIRY, OMITTED},
+    erasure::{EXPIRY, OMITTED, UNDER_TENANTS_TYPES},
     people::{has_different_names, is_name},
     phone::other_spelling,
 };
@@ -165,6 +165,9 @@ pub fn export_warnings(named: &str, export: &ExportDataSubjectResponse) -> Vec<S
     for omission in export.left_out.iter().filter(|omission| omission.what.starts_with(OMITTED)) {
         warnings
             .push(format!("The export lacks {}. Ask the tools for the subject's records.", omission.what));
+    }
+    for omission in export.left_out.iter().filter(|omission| omission.what.starts_with(UNDER_TENANTS_TYPES)) {
+        warnings.push(format!("The export lacks {}. Export each that is this person's.", omission.what));
     }
     if export.account.is_some() {
         return warnings;

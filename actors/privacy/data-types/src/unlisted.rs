@@ -121,15 +121,17 @@ impl Candidate {
         let owner = owner_of_half(key);
         let word = telling_word(owner.unwrap_or(key))?;
         let singular = word.strip_suffix('s').unwrap_or(&word);
-        let is_thing = key_nouns::is_thing(&word)
+        let asks_who = next_word(key).is_some_and(|(first, _)| is_among(&["who", "whom"], first));
+        let names_thing = key_nouns::is_thing(&word)
             || key_nouns::is_thing(singular)
             || keys.read(word.as_bytes()).role == Role::Thing;
+        let is_thing = names_thing && !asks_who;
         let is_ambiguous = AMBIGUOUS_WORDS.contains(&singular) && !key.eq_ignore_ascii_case("hostname");
         let may_be_person = !is_thing || (is_full && is_ambiguous);
         if !may_be_person || !plausible::name(value) || value.split(' ').count() > MAX_WORDS {
             return None;
         }
-        let is_role = key_nouns::is_role(&word) || key_nouns::is_role(singular);
+        let is_role = asks_who || key_nouns::is_role(&word) || key_nouns::is_role(singular);
         let is_half = owner.is_some_and(|owner| is_role || owner.len() <= MAX_ABBREVIATION_BYTES);
         let may_be_asked_for = is_full || is_half || RELATIVES.contains(&singular);
         Some(Self {

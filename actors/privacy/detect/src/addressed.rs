@@ -3,7 +3,7 @@
 
 use std::{cell::OnceCell, ops::Range, sync::Arc};
 
-use aesp_values::{everyday::is_stand_in, named_lines, names};
+use aesp_values::{everyday::is_stand_in, honorifics, named_lines, names};
 use ahash::AHashMap;
 
 use crate::{DataType, remembered::parts};
@@ -14,6 +14,7 @@ const MAX_TITLE_BYTES: usize = "Hello".len();
 pub(crate) struct Addressed<'d> {
     values: &'d [(&'d Arc<DataType>, String)],
     has_names: bool,
+    has_caseless_names: bool,
     /// By their spellings: as they are, and in the other letter case.
     words: OnceCell<AHashMap<String, Word<'d>>>,
 }
@@ -26,7 +27,12 @@ struct Word<'d> {
 
 impl<'d> Addressed<'d> {
     pub(crate) fn new(values: &'d [(&'d Arc<DataType>, String)]) -> Self {
-        Self { values, has_names: full_names(values).next().is_some(), words: OnceCell::new() }
+        Self {
+            values,
+            has_names: full_names(values).next().is_some(),
+            has_caseless_names: full_names(values).any(names::is_caseless),
+            words: OnceCell::new(),
+        }
     }
 
     #[inline]
@@ -34,6 +40,10 @@ impl<'d> Addressed<'d> {
         let bytes = text.as_bytes();
         if !self.has_names || text.len() < "Ann".len() {
             return;
+        }
+        let is_own = |word: &str| self.words.get_or_init(|| by_spellings(self.values)).contains_key(word);
+        if self.has_caseless_names {
+            honorifics::names_before(text, is_own).into_iter().for_each(&mut found);
         }
         let may_be_capital = |at: &usize| matches!(bytes[*at], b'A'..=b'Z' | 0xc3..=0xd4);
         let is_one_word = || may_be_capital(&0) && !text.contains(char::is_numeric);

@@ -96,6 +96,7 @@ impl<'t> Surroundings<'t> {
             || before.starts_with("import {")
             || (before.contains("import ") && before.ends_with([' ', ',']))
             || before.ends_with(['.', '(', '<', '['])
+            || (before.trim_ascii_start() == "@" && word.starts_with(char::is_uppercase))
             || ["class ", "extends ", "implements ", "struct ", "import ", "new ", "return ", "-> ", "= "]
                 .iter()
                 .any(|lead| before.ends_with(lead))

@@ -29,7 +29,7 @@ use aesp_values::{
     dates::Date,
     everyday::is_distinctive,
     file_names::{folders, is_in_file_name, stems},
-    names, nearby_names, phones, postal,
+    honorifics, names, nearby_names, phones, postal,
 };
 use ahash::{AHashMap, AHashSet};
 
@@ -205,6 +205,7 @@ impl Remembered {
             respelled.extend(streets.filter_map(postal::with_other_ending));
             respelled.extend(directed);
             respelled.extend(values.iter().filter_map(|value| postal::with_attached_number(value)));
+            respelled.extend(values.iter().filter_map(|value| postal::with_detached_letter(value)));
         }
         if finding.data_type.name == PERSON {
             // Longer words are found with other accents anyway.
@@ -212,6 +213,7 @@ impl Remembered {
             respelled.extend(
                 short.filter_map(|word| names::without_accents(word)).filter(|word| is_distinctive(word)),
             );
+            respelled.extend(values.iter().filter_map(|name| names::without_gaps(name)));
             let is_in_capitals = |value: &&&str| !value.contains(' ') && !value.contains(char::is_lowercase);
             respelled.extend(values.iter().filter(is_in_capitals).map(|word| names::in_other_case(word)));
         }
@@ -305,6 +307,9 @@ impl Remembered {
             if index.sketches.is_none() {
                 drop(index);
                 self.find_name_pairs(text, &mut found);
+                for name in honorifics::names_before(text, |name| self.is_name_in_cell(name)) {
+                    found(name, PERSON);
+                }
                 self.find_logins(text, &mut found);
                 self.find_joined_names(text, &mut found);
                 self.find_beside_initials(text, &mut found);

@@ -17,6 +17,8 @@ pub(crate) const EXPIRY: &str = "24 hours after their session ends, unless a leg
 /// How the entry of an export's `left_out` begins.
 pub(crate) const OMITTED: &str =
     "values that may be the subject's, but that the Host couldn't link to a person";
+/// How the entry begins that names the subject's identifiers of a tenant's types.
+pub(crate) const UNDER_TENANTS_TYPES: &str = "what is recorded only under the subject's other identifiers";
 
 /// The values in a subject's sessions that are linked neither to her nor to another person.
 #[derive(Debug)]
@@ -25,12 +27,26 @@ pub struct Unlinked {
     pub values: Vec<Reversible>,
     /// The sessions that have any.
     pub sessions: Vec<SessionId>,
+    /// The tenant's types of the subject's other identifiers. What is linked only to those isn't counted, and a client can't tell that they identify.
+    tenant_types: BTreeSet<String>,
 }
 
 impl Unlinked {
-    /// Returns the entry for an export's `left_out`, if there are any.
+    /// Returns the entries for an export's `left_out`.
     #[must_use]
-    pub fn omission(&self) -> Option<SubjectOmission> {
+    pub fn omissions(&self) -> Vec<SubjectOmission> {
+        self.counted().into_iter().chain(self.under_tenants_types()).collect()
+    }
+
+    fn under_tenants_types(&self) -> Option<SubjectOmission> {
+        let types = Vec::from_iter(self.tenant_types.iter().map(String::as_str));
+        (!types.is_empty()).then(|| SubjectOmission {
+            what: format!("{UNDER_TENANTS_TYPES}: {}", types.join(", ")),
+            why: "a record or call that had only one of them is recorded under that one; export each that is this person's".into(),
+        })
+    }
+
+    fn counted(&self) -> Option<SubjectOmission> {
         if self.values.is_empty() {
             return None;
         }
@@ -65,6 +81,7 @@ pub(super) struct Survey<'a> {
     other_people: HashSet<PrincipalId>,
     found: BTreeMap<String, BTreeSet<String>>,
     sessions: Vec<SessionId>,
+    tenant_types: BTreeSet<String>,
 }
 
 impl<'a> Survey<'a> {
@@ -78,6 +95,7 @@ impl<'a> Survey<'a> {
             other_people: HashSet::new(),
             found: BTreeMap::new(),
             sessions: Vec::new(),
+            tenant_types: BTreeSet::new(),
         }
     }
 
@@ -85,6 +103,11 @@ impl<'a> Survey<'a> {
         let identifier = identifier_of(self.keys, token);
         if self.values.subject_type.as_deref().unwrap_or("EMAIL_ADDRESS") == token.data_type {
             self.other_people.extend(identifier.filter(|one| !self.identifiers.contains(one)));
+        }
+        let is_her_other =
+            identifier.is_some_and(|one| one != self.subject && self.identifiers.contains(&one));
+        if is_her_other && Detector::builtin().data_type(&token.data_type).is_none() {
+            self.tenant_types.insert(token.data_type.clone());
         }
         let value = unspelled(&token.value);
         let owners = &token.ownership.owners;
@@ -125,7 +148,7 @@ impl<'a> Survey<'a> {
         for (data_type, found) in self.found {
             values.push(Reversible { data_type, reason: Reason::Unlinked, values: found.len() });
         }
-        Unlinked { values, sessions: self.sessions }
+        Unlinked { values, sessions: self.sessions, tenant_types: self.tenant_types }
     }
 
     /// A second address shows a second person, but a phone number beside no address may be hers. If the subject's identifier has no

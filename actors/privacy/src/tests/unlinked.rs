@@ -56,7 +56,7 @@ async fn the_certificate_counts_the_pieces_of_her_record_and_says_when_they_expi
 async fn the_export_counts_them_and_warns() {
     let fixture = with_pieces().await;
     let found = unlinked_values(&fixture.store, TENANT, fixture.subject(ADA).await).await.unwrap();
-    let left_out = Vec::from_iter(found.omission());
+    let left_out = found.omissions();
     let export =
         ExportDataSubjectResponse { left_out, values: vec![Default::default()], ..Default::default() };
     let warnings = export_warnings(ADA, &export);
@@ -85,7 +85,7 @@ async fn whole_records_leave_nothing_to_count() {
     let fixture = Fixture::new().await;
     fixture.tokenized(SESSION, &customers()).await;
     let found = unlinked_values(&fixture.store, TENANT, fixture.subject(ADA).await).await.unwrap();
-    assert!(found.omission().is_none() && found.sessions.is_empty(), "{found:?}");
+    assert!(found.omissions().is_empty() && found.sessions.is_empty(), "{found:?}");
 }
 
 #[tokio::test]
@@ -139,4 +139,38 @@ async fn a_record_with_only_a_number_counts_also_if_her_address_has_no_token() {
 
     let left = fixture.erase(ADA).await.unwrap().still_reversible;
     assert_eq!(left, [unlinked("PERSON", 1), unlinked("PHONE_NUMBER", 1)]);
+}
+
+#[tokio::test]
+async fn an_address_that_was_changed_goes_with_the_new_one() {
+    for line in [
+        format!(
+            "INFO email changed from {ADA} to new@example.org\nINFO mail from {ADA} to bob@example.org\n"
+        ),
+        format!("INFO email: new@example.org -> {ADA}\nINFO owner changed from {ADA} to bob@example.org\n"),
+    ] {
+        assert_eq!(left_after_her_erasure(&line).await, ["bob@example.org"], "{line}");
+    }
+}
+
+#[tokio::test]
+async fn the_export_names_her_identifier_of_a_tenants_type() {
+    let fixture = Fixture::new().await;
+    let types = json!([{ "name": "CUSTOMER_ID", "fields": ["customer_id"], "identifies": true }]);
+    let rules = Rules::read(&json!({ "presets": ["gdpr"], "types": types }).to_string()).unwrap();
+    let scope = fixture.call(SESSION).await.scope;
+    let mut data = fixture.privacy.begin(scope, &rules).await.unwrap();
+    let customers = json!([{ "customer_id": "C-27", "email": ADA }, { "email": "bob@example.org" }]);
+    masked(&mut data, &customers, None, Action::Tokenize);
+    fixture.keep(&mut data).await;
+
+    let mut warnings = Vec::new();
+    for subject in [ADA, "bob@example.org"] {
+        let found = unlinked_values(&fixture.store, TENANT, fixture.subject(subject).await).await.unwrap();
+        let values = vec![Default::default()];
+        let export = ExportDataSubjectResponse { left_out: found.omissions(), values, ..Default::default() };
+        warnings.push(export_warnings(subject, &export).concat());
+    }
+    assert!(warnings[0].contains("other identifiers: CUSTOMER_ID"), "{warnings:?}");
+    assert_eq!(warnings[1], "");
 }

@@ -3,7 +3,7 @@
 //! | values | modules |
 //! |---|---|
 //! | identifiers | [`checksums`], [`dates`], [`phones`], [`versions`], and [`plausible`] for all that has no check digit |
-//! | names | [`names`], [`couples`], [`given_names`], [`mailbox`], [`named_lines`], [`nearby_names`], [`speakers`]; [`places`], [`things`] and [`everyday`] for those of no person |
+//! | names | [`names`], [`couples`], [`given_names`], [`honorifics`], [`mailbox`], [`named_lines`], [`nearby_names`], [`speakers`]; [`places`], [`things`] and [`everyday`] for those of no person |
 //! | layouts | [`margins`], [`lists`], [`file_names`] |
 //! | keys | [`key_words`], [`key_nouns`], [`languages`] |
 //! | addresses | [`postal`] |
@@ -25,6 +25,7 @@ pub mod file_names;
 pub mod given_names;
 pub mod handles;
 pub mod headers;
+pub mod honorifics;
 pub mod joined;
 pub mod key_nouns;
 pub mod key_words;

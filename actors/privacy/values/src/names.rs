@@ -5,7 +5,7 @@ use std::ops::Range;
 use aesp_records::{is_among, is_particle};
 use unicode_normalization::{UnicodeNormalization, char::is_combining_mark};
 
-use crate::{captions, couples, everyday, given_names, places, plausible};
+use crate::{captions, couples, everyday, given_names, honorifics, places, plausible};
 
 #[rustfmt::skip]
 const TITLES: [&str; 29] = [
@@ -95,10 +95,10 @@ pub fn words(name: &str) -> impl Iterator<Item = &str> {
         std::iter::once(word).chain(halves)
     });
     with_halves.filter(|word| {
-        word.starts_with(char::is_uppercase)
+        let is_capitalised = word.starts_with(char::is_uppercase)
             && word.chars().count() > 1
-            && word.chars().all(|sign| sign.is_alphabetic() || matches!(sign, '-' | '\''))
-            && !is_title(word)
+            && word.chars().all(|sign| sign.is_alphabetic() || matches!(sign, '-' | '\''));
+        (is_capitalised || (is_caseless(word) && !honorifics::is_honorific(word))) && !is_title(word)
     })
 }
 
@@ -392,4 +392,16 @@ pub fn fills_line(text: &str) -> bool {
     let has_signs = text.contains(". ") || text.matches(',').count() > 1;
     let ends_sentence = text.ends_with('.') && !text.rsplit(' ').next().is_some_and(is_abbreviation);
     given_names::is_lower_case_name(text) || (has_signs && !ends_sentence && words.all(is_name))
+}
+
+/// Returns a name without what is often left out of it: an apostrophe (`ORourke`), or the space in a script that needs none.
+#[must_use]
+pub fn without_gaps(name: &str) -> Option<String> {
+    const MIN_LETTERS: usize = 6;
+    let is_unspaced = |letter: char| matches!(letter, ' ' | '\u{3040}'..='\u{d7af}');
+    if name.contains(' ') && name.chars().all(is_unspaced) {
+        return Some(name.replace(' ', ""));
+    }
+    let joined = name.contains(['\'', '’']).then(|| name.replace(['\'', '’'], ""))?;
+    (joined.chars().count() >= MIN_LETTERS && !everyday::is_common_word(&joined)).then_some(joined)
 }

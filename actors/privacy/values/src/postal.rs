@@ -420,3 +420,11 @@ pub fn with_attached_number(street: &str) -> Option<String> {
     let is_number = number.starts_with(|first: char| first.is_ascii_digit());
     (is_number && is_address(street)).then(|| format!("{name}{number}"))
 }
+
+/// Returns a street with a space before the letter of its house number: `Lindenweg 4 a`.
+#[must_use]
+pub fn with_detached_letter(street: &str) -> Option<String> {
+    let has_letter = matches!(street.as_bytes(), [.., b'0'..=b'9', b'a'..=b'z' | b'A'..=b'Z']);
+    let (rest, letter) = has_letter.then(|| street.split_at(street.len() - 1))?;
+    is_address(street).then(|| format!("{rest} {letter}"))
+}

@@ -253,10 +253,13 @@ impl<'t> Table<'t> {
             names = self.columns_before_details();
         }
         let mut cells = self.password_cells(!names.is_empty());
+        let address = self.address_columns();
         if names.is_empty() {
+            if self.has_evident_addresses(&address) {
+                cells.extend(self.address_cells(&address));
+            }
             return cells;
         }
-        let address = self.address_columns();
         cells.extend(self.phone_cells());
         for column in names.into_iter().filter(|column| !address.has(*column)) {
             cells.extend(self.cells(column, is_among_names, "PERSON"));

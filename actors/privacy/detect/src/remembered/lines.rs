@@ -14,6 +14,7 @@ const MAX_LINE_BYTES: usize = 160;
 const MAX_CLAUSE_BYTES: usize = 64;
 /// Of several in a clause, the one that is listed first stands before the password.
 const VERBS: [&str; 6] = [" to ", " is still ", " is now ", " is ", " was ", " remains "];
+const PASSWORD_WORDS: [&str; 4] = ["assword ", "assphrase ", " pw ", " pwd "];
 const MAX_CELLS: usize = 8;
 const DELIMITERS: [char; 6] = [',', ';', '\t', '|', ':', '='];
 
@@ -43,7 +44,7 @@ fn last_argument(line: &str) -> Option<Range<usize>> {
 
 /// Returns the word that a sentence gives for a password: `the password of the relay was …`.
 fn told_password(line: &str) -> Option<Range<usize>> {
-    let start = line.find("assword ")? + "assword".len();
+    let start = PASSWORD_WORDS.iter().find_map(|word| Some(line.find(word)? + word.len() - " ".len()))?;
     let clause = line[start..line.floor_char_boundary(start + MAX_CLAUSE_BYTES)].split(['.', ',']).next()?;
     let verb_end = VERBS.iter().find_map(|verb| Some(clause.find(verb)? + verb.len()))?;
     let rest = line[start + verb_end..].trim_start_matches(['"', '\'', '`', '*']);
@@ -69,7 +70,7 @@ impl Remembered {
     ) -> Vec<Hit<'d>> {
         let is_secret =
             |name: &String| detector.data_type(name).is_some_and(|data_type| data_type.is_secret());
-        if !(text.contains(DELIMITERS) || text.contains("assword "))
+        if !(text.contains(DELIMITERS) || PASSWORD_WORDS.iter().any(|word| text.contains(word)))
             || !self.read().type_names.iter().any(is_secret)
         {
             return Vec::new();

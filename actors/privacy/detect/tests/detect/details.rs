@@ -846,3 +846,21 @@ fn a_password_that_is_a_word_stays_hidden_in_a_sentence_that_gives_it() {
         "The password is wrong. A sunflower is tall."
     );
 }
+
+#[test]
+fn a_value_stays_hidden_without_its_apostrophe_and_with_a_space_in_its_number() {
+    let later = after("last_name,street,password\nO'Rourke,Lindenweg 4a,letmein\nBean,,\n");
+    assert_eq!(later("Ms ORourke of Lindenweg 4 a"), "Ms [PERSON] of [LOCATION]");
+    assert_eq!(later("his pw is letmein"), "his pw is [PASSWORD]");
+    let program = "import a.b.C;\nclass X {\n  @Bean\n  public Y y() { return z(); }\n}\n";
+    assert_eq!(later(program), program);
+}
+
+#[test]
+fn a_question_an_xml_term_and_a_street_with_its_postcode_need_no_known_key() {
+    check_texts(&[
+        "Your name,Who should we call in an emergency?,Their number\n«PERSON Marit Oldenkamp»,«PERSON Tendai Mukwena»,«PHONE_NUMBER 07700 900123»\n",
+        "<Props><S N=\"Surname\">«PERSON Oldenkamp»</S><DT N=\"BirthDate\">«DATE_OF_BIRTH 1981-03-14T00:00:00»</DT></Props>",
+        "(409, 29, '«LOCATION 796 Dundas Street West»', '«LOCATION Toronto»', 'ON', '«LOCATION M6J 1V1»', 5.94),\n(411, 44, '«LOCATION Porthaninkatu 9»', '«LOCATION Helsinki»', NULL, '«LOCATION 00530»', 13.86);\n",
+    ]);
+}

@@ -77,6 +77,7 @@ mod remembered;
 mod renamed;
 mod rendering;
 mod rules;
+mod scripts;
 mod sensitive_outputs;
 mod services;
 mod sheets_with_labels;

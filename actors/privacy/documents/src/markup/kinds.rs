@@ -1,5 +1,7 @@
 //! What the elements of HTML mean for a page's structure.
 
+use super::tokens::Attribute;
+
 /// The longest name in [`Kind::of`].
 const MAX_NAME_BYTES: usize = 10;
 
@@ -70,6 +72,12 @@ impl Kind {
             b"script" | b"style" => Self::Raw,
             _ => Self::Data,
         }
+    }
+
+    /// In HTML, terms and definitions have no names. One that has is XML's, as PowerShell's `<DT N="BirthDate">` is.
+    pub(super) fn with_attributes(self, attributes: &[Attribute<'_>]) -> Self {
+        let is_named = || attributes.iter().any(|attribute| matches!(attribute.name, "name" | "N"));
+        if matches!(self, Self::Term | Self::Definition) && is_named() { Self::Data } else { self }
     }
 
     pub(super) fn is_text(self) -> bool {

@@ -82,7 +82,8 @@ impl<'t> Tree<'t> {
                     let is_stray = matches!(Kind::of(name), Kind::Raw | Kind::Table)
                         && tokens.is_mention(&format!("</{name}"));
                     let is_empty = is_empty || is_stray;
-                    let kind = builder.start(name, span, attributes, is_empty);
+                    let kind = Kind::of(name).with_attributes(&tokens.attributes[attributes.clone()]);
+                    builder.start(kind, name, span, attributes, is_empty);
                     if kind == Kind::Raw && !is_empty {
                         let content = tokens.raw_content(name);
                         text_start = content.end;
@@ -152,8 +153,14 @@ impl<'t> Builder<'t> {
         }
     }
 
-    fn start(&mut self, name: &'t str, span: Range<usize>, attributes: Range<usize>, is_empty: bool) -> Kind {
-        let kind = Kind::of(name);
+    fn start(
+        &mut self,
+        kind: Kind,
+        name: &'t str,
+        span: Range<usize>,
+        attributes: Range<usize>,
+        is_empty: bool,
+    ) {
         self.open.pop_if(|index| self.nodes[*index].kind.is_void());
         let reached = self.innermost().take_while(|depth| kind.reaches_beyond(self.open_node(*depth).kind));
         if let Some(depth) = reached.filter(|depth| kind.ends(self.open_node(*depth).kind)).last() {
@@ -165,7 +172,6 @@ impl<'t> Builder<'t> {
         if !is_empty {
             self.open.push(index);
         }
-        kind
     }
 
     fn end(&mut self, name: &'t str, span: Range<usize>) {

@@ -184,7 +184,7 @@ impl Privacy {
         let account = view.identity.principal(subject);
         page.left_out = aesp_privacy::left_out(account.is_some());
         let unlinked = Box::pin(aesp_privacy::unlinked_values(store, tenant, subject)).await?;
-        page.left_out.extend(unlinked.omission());
+        page.left_out.extend(unlinked.omissions());
         let Some(account) = account else { return Ok(()) };
         self.account(view, account, page).await
     }

@@ -50,6 +50,11 @@ impl Table<'_> {
         AddressColumns { columns: street..last + 1 + usize::from(is_town_last), postcode }
     }
 
+    /// Returns whether streets of a usual form, with their postcodes, show addresses without a name beside them.
+    pub(super) fn has_evident_addresses(&self, address: &AddressColumns) -> bool {
+        self.is_order_evidence && address.postcode.is_some() && self.has_usual_streets(address.columns.start)
+    }
+
     /// Products have numbers too, but repeat.
     fn may_have_streets(&self, column: usize) -> bool {
         self.has_usual_streets(column)

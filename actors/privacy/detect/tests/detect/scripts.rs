@@ -1,0 +1,26 @@
+//! Names in scripts without capitals stay hidden, also in part.
+
+use crate::{details::after, marked::check_texts};
+
+#[test]
+fn a_surname_stays_hidden_before_an_honorific() {
+    check_texts(&[
+        "氏名,メール,備考\n«PERSON 山田 太郎»,«EMAIL_ADDRESS y@example.org»,«PERSON 山田»様に連絡\n",
+    ]);
+    let later = after("氏名,メール\n山田 太郎,y@example.org\n李 娜,l@example.org\n");
+    assert_eq!(later("明日山田さんに電話。お客様の仕様です。"), "明日[PERSON]さんに電話。お客様の仕様です。");
+    assert_eq!(
+        later("请给李娜打电话。李女士说好。李子很甜。"),
+        "请给[PERSON]打电话。[PERSON]女士说好。李子很甜。"
+    );
+}
+
+#[test]
+fn a_word_of_a_full_name_stays_hidden() {
+    let later = after(
+        "full_name,email\nليلى الحداد,a@example.org\nיעל רוזנברג,b@example.org\nप्रिया शर्मा,c@example.org\n",
+    );
+    assert_eq!(later("call الحداد today"), "call [PERSON] today");
+    assert_eq!(later("call רוזנברג today"), "call [PERSON] today");
+    assert_eq!(later("call शर्मा today"), "call [PERSON] today");
+}
