@@ -3,7 +3,7 @@
 //! | values | modules |
 //! |---|---|
 //! | identifiers | [`checksums`], [`dates`], [`phones`], [`versions`], and [`plausible`] for all that has no check digit |
-//! | names | [`names`], [`couples`], [`given_names`], [`honorifics`], [`mailbox`], [`named_lines`], [`nearby_names`], [`speakers`]; [`places`], [`things`] and [`everyday`] for those of no person |
+//! | names | [`names`], [`couples`], [`declensions`], [`given_names`], [`honorifics`], [`mailbox`], [`named_lines`], [`nearby_names`], [`speakers`]; [`places`], [`things`] and [`everyday`] for those of no person |
 //! | layouts | [`margins`], [`lists`], [`file_names`] |
 //! | keys | [`key_words`], [`key_nouns`], [`languages`] |
 //! | addresses | [`postal`] |
@@ -17,6 +17,7 @@ pub mod continued;
 pub mod couples;
 pub mod credentials;
 pub mod dates;
+pub mod declensions;
 pub mod defaults;
 pub mod diffs;
 pub mod entries;

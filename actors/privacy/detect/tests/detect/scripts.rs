@@ -1,4 +1,4 @@
-//! Names in scripts without capitals stay hidden, also in part.
+//! Names stay hidden as other scripts and languages write them.
 
 use crate::{details::after, marked::check_texts};
 
@@ -23,4 +23,15 @@ fn a_word_of_a_full_name_stays_hidden() {
     assert_eq!(later("call الحداد today"), "call [PERSON] today");
     assert_eq!(later("call רוזנברג today"), "call [PERSON] today");
     assert_eq!(later("call शर्मा today"), "call [PERSON] today");
+}
+
+#[test]
+fn a_surname_stays_hidden_in_its_other_cases() {
+    let later =
+        after("last_name,plan\nКовалёва,gold\nWiśniewski,gold\nNowak,gold\nVirtanen,gold\nNováková,gold\n");
+    for form in ["Ковалёвой", "Ковалевой", "Wiśniewskiego", "Nowakiem", "Virtaselle", "Novákovou"]
+    {
+        assert_eq!(later(&format!("call {form} today")), "call [PERSON] today", "{form}");
+    }
+    assert_eq!(later("call Nowakowski today"), "call Nowakowski today");
 }
