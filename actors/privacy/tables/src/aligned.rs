@@ -351,7 +351,8 @@ impl<'t> Body<'t, '_> {
             if !is_repeat && is_header {
                 break;
             }
-            let is_row = !is_repeat && !is_sentence(line.text) && !heads_page(line.text);
+            let is_message = filled > 1 && !placed.is_complete && self.lacks_id(line.text);
+            let is_row = !is_repeat && !is_message && !is_sentence(line.text) && !heads_page(line.text);
             // A new page may have other widths.
             let is_resumed = page.is_some() && placed.is_complete;
             let fits = placed.is_aligned || is_resumed || (!is_after_gap && has_gap(line.text));
@@ -383,6 +384,15 @@ impl<'t> Body<'t, '_> {
         let row = self.columns.place(line).row;
         let is_one_cell = row.filled().count() <= 1;
         is_one_cell.then_some(row)
+    }
+
+    /// Returns whether a line without gaps begins with a word, where the last row has its number: `Job finished`.
+    fn lacks_id(&self, line: &str) -> bool {
+        let is_numbered = |row: &Row<'_>| row.first().parse::<u64>().is_ok();
+        line.starts_with(char::is_alphabetic)
+            && !has_gap(line)
+            && !has_digit(line.split(' ').next().unwrap_or_default())
+            && self.table.rows.last().is_some_and(is_numbered)
     }
 
     fn is_next_header(&self, row: &Row<'_>, rest: &Lines<'_>) -> bool {

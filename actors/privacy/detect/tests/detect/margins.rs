@@ -147,3 +147,14 @@ fn a_list_of_lists_in_a_program_has_its_headings() {
         "import x from 'x';\nexport function f() {\n  return [['password', 'confirm'], ['token', 'expires']];\n}\n",
     ]);
 }
+
+#[test]
+fn a_margin_that_each_line_repeats_is_no_column() {
+    check_texts(&[
+        "10:00:01  id  last_name  plan\n10:00:01  1   «PERSON Oldenkamp»  gold\n10:00:02  2   «PERSON Vlaicu»     gold\n10:00:02  Job Finished OK\n",
+        "E       id  last_name  plan\nE       1   «PERSON Oldenkamp»  gold\n",
+        "   9   │ last_name,plan\n  10   │ «PERSON Oldenkamp»,gold\n  11   │ «PERSON Vlaicu»,gold\n",
+        "1,2d0\n< last_name,plan\n< «PERSON Oldenkamp»,gold\n",
+        "remote: [\nremote: [\"id\", \"last_name\"],\nremote: [\"1\", \"«PERSON Oldenkamp»\"]\nremote: ]\n",
+    ]);
+}

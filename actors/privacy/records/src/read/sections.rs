@@ -12,6 +12,7 @@ use aesp_record_model::{
 use crate::code::Syntax;
 
 const MAX_PATH_BYTES: usize = 256;
+const MAX_NUMBER_DIGITS: usize = 7;
 
 pub(super) struct Section {
     pub(super) range: Range<usize>,
@@ -38,6 +39,22 @@ impl Margin<'_> {
         self.own_length(line).or_else(|| notices::stands_for_lines(line).then_some(line.len()))
     }
 
+    /// Returns how many bytes two lines begin with that differ at most in their numbers. A number may grow into its padding.
+    pub(super) fn count_alike(model: &str, line: &str) -> usize {
+        let model = model.as_bytes();
+        let line = line.as_bytes();
+        let is_alike = |at: &usize| {
+            let is_in_number = || {
+                window(model, *at, MAX_NUMBER_DIGITS)[*at..]
+                    .trim_ascii_start()
+                    .first()
+                    .is_some_and(u8::is_ascii_digit)
+            };
+            model[*at] == line[*at] || (line[*at].is_ascii_digit() && is_in_number())
+        };
+        (0..model.len().min(line.len())).take_while(is_alike).count()
+    }
+
     fn own_length(self, line: &str) -> Option<usize> {
         match self {
             Self::Diff => match line.as_bytes() {
@@ -50,10 +67,7 @@ impl Margin<'_> {
             },
             Self::Number => number_length(line),
             Self::Like(model) => {
-                let is_alike = |(own, other): &(u8, u8)| {
-                    own == other || (own.is_ascii_digit() && other.is_ascii_digit())
-                };
-                let length = line.bytes().zip(model.bytes()).take_while(is_alike).count();
+                let length = Self::count_alike(model, line);
                 // A line without content may lack the last space.
                 let is_whole = length >= model.trim_ascii_end().len();
                 (is_whole && (length == model.len() || line[length..].trim_ascii().is_empty()))
@@ -78,7 +92,7 @@ fn number_length(line: &str) -> Option<usize> {
     let start = after_spaces(bytes, 0);
     let end = run_end(bytes, start, |byte| byte.is_ascii_digit());
     match bytes[end..] {
-        _ if end == start || end - start > 7 => None,
+        _ if end == start || end - start > MAX_NUMBER_DIGITS => None,
         // A time or a date.
         [b':', b'0'..=b'9', b'0'..=b'9', b':', ..] | [b'-', b'0'..=b'9', b'0'..=b'9', b'-', ..] => None,
         [b':' | b'|', b' ', b'!'..=b'~', ..] => Some(end + 2),
