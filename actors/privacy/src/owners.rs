@@ -175,7 +175,8 @@ impl Owners {
     /// she also becomes an owner of its other values, except the identifiers.
     pub(crate) fn or_named_earlier(&self, finding: &Finding, mut ownership: Ownership) -> Ownership {
         let Some(named) = self.named_earlier.get(&finding.record) else { return ownership };
-        if finding.is_third_party {
+        let is_mention = finding.rule == REMEMBERED && is_name(&finding.data_type.name);
+        if finding.is_third_party || (is_mention && ownership != Ownership::default()) {
             return ownership;
         }
         if ownership == Ownership::default() {

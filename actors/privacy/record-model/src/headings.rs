@@ -84,3 +84,21 @@ pub fn is_cast(text: &str) -> bool {
 pub fn heads_block(label: &str) -> bool {
     is_among(&BLOCK_LABELS, label) || is_among(&SHORT_LABELS, label)
 }
+
+/// Returns the usual heading that a narrow column has cut short: `last_name` for `last_n…`.
+#[must_use]
+pub fn completed(heading: &str) -> Option<&'static str> {
+    /// Each with how many of its bytes tell it from other headings.
+    #[rustfmt::skip]
+    const USUAL: [(&str, usize); 15] = [
+        ("first_name", 7), ("last_name", 6), ("lastname", 5), ("firstname", 6), ("full_name", 6), ("given_name", 5), ("family_name", 8),
+        ("surname", 4), ("date_of_birth", 6), ("birth_date", 4), ("birthdate", 6), ("phone_number", 4), ("email_address", 4),
+        ("password", 5), ("postal_code", 5),
+    ];
+    let start =
+        heading.strip_suffix('…').or(heading.strip_suffix("..."))?.to_ascii_lowercase().replace(' ', "_");
+    USUAL
+        .iter()
+        .find(|(whole, least)| start.len() >= *least && whole.starts_with(&start))
+        .map(|(whole, _)| *whole)
+}

@@ -37,5 +37,7 @@ fn follows_equals(raw: &[u8], finding: &Finding) -> bool {
 
 fn share_line(raw: &[u8], earlier: &Finding, later: &Finding) -> bool {
     let gap = raw.get(earlier.span.end..later.span.start).filter(|gap| gap.len() <= MAX_GAP_BYTES);
-    earlier.pointer == later.pointer && gap.is_some_and(|gap| !gap.windows(2).any(|pair| pair == b"\\n"))
+    // Elements of XML and printed objects have `email=` too.
+    let is_border = |pair: &[u8]| matches!(pair, b"\\n" | b"/>" | b"),");
+    earlier.pointer == later.pointer && gap.is_some_and(|gap| !gap.windows(2).any(is_border))
 }

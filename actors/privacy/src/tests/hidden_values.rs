@@ -471,3 +471,17 @@ async fn her_folder_is_erased_though_a_file_in_it_has_her_address_after_a_date()
     fixture.erase("marit@example.org").await.unwrap();
     assert!(!fixture.reverses(SESSION, &tokens[0]["name"]).await);
 }
+
+#[tokio::test]
+async fn another_name_in_a_sentence_about_her_doesnt_make_her_identifiers_shared() {
+    let fixture = Fixture::new().await;
+    let values = HiddenValues::default();
+    let table = "name,email,phone\nMarit Oldenkamp,a@example.org,+49 171 5550123\nTobias Quennell,b@example.org,+49 160 7530945\n";
+    let sentence = "Spoke to Marit Oldenkamp on +49 171 5550123 about Tobias Quennell's order.";
+    for text in [table, sentence] {
+        answer(&fixture, &values, &json!({ "text": text }), Action::Tokenize).await;
+    }
+    for identifier in ["a@example.org", "+49 171 5550123", "b@example.org"] {
+        assert!(fixture.is_one_person(identifier, identifier).await, "{identifier}");
+    }
+}

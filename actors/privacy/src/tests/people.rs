@@ -80,7 +80,7 @@ async fn one_persons_prefixed_keys_stay_hers() {
 }
 
 impl Fixture {
-    async fn is_one_person(&self, identifier: &str, named: &str) -> bool {
+    pub(super) async fn is_one_person(&self, identifier: &str, named: &str) -> bool {
         check_one_person(&self.store, TENANT, self.subject(identifier).await, named).await.is_ok()
     }
 }

@@ -118,7 +118,8 @@ async fn left_after_her_erasure(text: &str) -> Vec<String> {
     fixture.erase(ADA).await.unwrap();
     let seen = seen["text"].as_str().unwrap();
     let mut left = std::collections::BTreeSet::new();
-    for (start, _) in seen.match_indices('<') {
+    for (start, _) in seen.match_indices('<').filter(|(at, _)| seen[at + 1..].starts_with(char::is_uppercase))
+    {
         let token = seen[start..].split_inclusive('>').next().unwrap();
         let restored = fixture.restored(SESSION, json!(token).to_string().as_bytes()).await;
         left.extend(restored.ok().map(|value| value.as_str().unwrap().to_owned()));
@@ -173,4 +174,16 @@ async fn the_export_names_her_identifier_of_a_tenants_type() {
     }
     assert!(warnings[0].contains("other identifiers: CUSTOMER_ID"), "{warnings:?}");
     assert_eq!(warnings[1], "");
+}
+
+#[tokio::test]
+async fn the_next_element_or_object_in_her_line_is_another_person() {
+    for line in [
+        format!(
+            r#"<rows><row email="{ADA}" dob="1981-03-14"/><row last_name="Quennell" dob="1975-11-02"/></rows>"#
+        ),
+        format!("[Row(email='{ADA}', dob='1981-03-14'), Row(last_name='Quennell', dob='1975-11-02')]"),
+    ] {
+        assert_eq!(left_after_her_erasure(&line).await, ["1975-11-02", "Quennell"], "{line}");
+    }
 }

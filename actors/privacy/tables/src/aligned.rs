@@ -389,6 +389,7 @@ impl<'t> Body<'t, '_> {
     /// Returns whether a line without gaps begins with a word, where the last row has its number: `Job finished`.
     fn lacks_id(&self, line: &str) -> bool {
         let is_numbered = |row: &Row<'_>| row.first().parse::<u64>().is_ok();
+        let line = line.strip_prefix(' ').unwrap_or(line);
         line.starts_with(char::is_alphabetic)
             && !has_gap(line)
             && !has_digit(line.split(' ').next().unwrap_or_default())

@@ -7,6 +7,7 @@ use aesp_record_model::{Escapes, Vocabulary};
 use super::{
     Candidate,
     lines::Lines,
+    polars,
     realign::realign,
     shape,
     slice::Slice,
@@ -38,6 +39,11 @@ pub(super) fn read<'t>(candidate: &Candidate<'t, '_>) -> Option<Table<'t>> {
     let is_ruled = shape::is_rule(next)
         && !next.contains('┆')
         && (shape::count_dashed(next) > 1 || is_framed(line.text));
+    // The line above a box may have a bar too, as a log's or a pipeline has.
+    let has_edge = line.text.starts_with(shape::is_bar) || line.text.ends_with(shape::is_bar);
+    if is_ruled && !has_edge && next.starts_with(['+', '┌', '╭', '╔', '╒', '┏']) {
+        return None;
+    }
     let is_asciidoc = candidate.previous == "|===" && line.text.starts_with('|') && next.starts_with('|');
     if !(is_ruled || is_asciidoc || (is_framed(line.text) && is_framed(next))) {
         return None;
@@ -60,6 +66,9 @@ pub(super) fn read<'t>(candidate: &Candidate<'t, '_>) -> Option<Table<'t>> {
     let mut lines = candidate.rest.clone();
     if is_double_spaced {
         lines.next();
+    }
+    if line.text.contains('┆') {
+        polars::read_header_lines(&mut table, &mut lines, |line| frame.row(line, 0));
     }
     if !is_ruled {
         frame.read_header_lines(&mut table, &mut lines);
@@ -91,7 +100,10 @@ fn span_further_lines(rows: &mut [Row<'_>], text: &str) {
         let line = &rows[at];
         let is_sparse = line.first().is_empty() && line.filled().count() * 2 <= line.cells.len();
         let is_in_same_box = is_grid && is_sparse && !has_rule_between(&rows[at - 1..=at]);
-        if is_in_same_box || is_marked_as_further(&rows[at - 1], line, text) {
+        if is_in_same_box
+            || polars::is_further_line(line, text)
+            || is_marked_as_further(&rows[at - 1], line, text)
+        {
             rows[first].span.end = rows[at].span.end;
         } else {
             first = at;
@@ -145,7 +157,7 @@ struct Frame<'t> {
 }
 
 impl<'t> Frame<'t> {
-    /// Takes the further lines of a header: rich wraps its headings, and DuckDB and Polars print the columns' types.
+    /// Takes the further lines of a header: rich wraps its headings, and DuckDB prints the columns' types.
     fn read_header_lines(&self, table: &mut Table<'t>, lines: &mut Lines<'t>) {
         for _ in 0..MAX_CELL_LINES {
             let Some(line) = lines.peek().filter(|line| has_bar(line.text)) else { return };

@@ -18,6 +18,7 @@ mod lines;
 mod list_table;
 mod paired;
 mod places;
+mod polars;
 mod quoted_cells;
 mod realign;
 mod resumed;

@@ -5,6 +5,8 @@ use aesp_record_model::{notices, words::after_lettered_number};
 use super::slice::Slice;
 
 const MAX_PATH_BYTES: usize = 256;
+/// What follows a line's number. The last is `bat`'s.
+const NUMBER_ENDS: [&str; 7] = ["\t", ":", "-", "|", "→", " |", "   │ "];
 
 /// What stands before each line of a table.
 #[derive(Clone, Copy)]
@@ -100,7 +102,7 @@ fn after_number(line: Slice<'_>) -> Option<Slice<'_>> {
     if rest.len() == number.len() {
         return None;
     }
-    let rest = rest.strip_prefix(['\t', ':', '-', '|', '→']).or_else(|| rest.strip_prefix(" |"))?;
+    let rest = NUMBER_ENDS.iter().find_map(|end| rest.strip_prefix(end))?;
     Some(line.keep_end(rest))
 }
 

@@ -3,7 +3,9 @@
 use std::{borrow::Cow, ops::Range};
 
 use aesp_record_model::{
-    Container, Escapes, Form, Records, Value, Vocabulary, headings::undecorated, words::has_digit,
+    Container, Escapes, Form, Records, Value, Vocabulary,
+    headings::{completed, undecorated},
+    words::has_digit,
 };
 
 use super::{
@@ -39,7 +41,7 @@ impl<'t> Cell<'t> {
         let text =
             if text.contains(" :") && !text.ends_with(" :") { text } else { text.trim_end_matches(':') };
         let text = if text.contains('\\') { Cow::Owned(text.replace('\\', "")) } else { Cow::Borrowed(text) };
-        let key = undecorated(text);
+        let key = completed(&text).map_or_else(|| undecorated(text), Cow::Borrowed);
         if key.len() > shape::MAX_HEADING_BYTES { Cow::Borrowed("") } else { key }
     }
 

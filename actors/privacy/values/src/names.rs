@@ -207,6 +207,10 @@ pub fn is_surely_name_under(key: &str, value: &str) -> bool {
 pub fn stands_out(text: &str, word: &Range<usize>) -> bool {
     const MIN_LETTERS: usize = 4;
     const BORDERS: [char; 7] = [',', ';', '\t', '\'', '"', '\r', '\n'];
+    /// Greetings, and the keys of logins.
+    #[rustfmt::skip]
+    const LEADS: [&str; 13] =
+        ["hi ", "hey ", "hello ", "dear ", "thanks ", "user=", "user: ", "username=", "username: ", "login=", "login: ", "uid=", "for user "];
     let written = &text[word.clone()];
     let after = &text[word.end..];
     let is_cell =
@@ -215,14 +219,14 @@ pub fn stands_out(text: &str, word: &Range<usize>) -> bool {
     let is_in_capitals = !written.contains(char::is_lowercase) && !is_constant;
     let before = &text[..word.start];
     let is_in_path = before.ends_with(['/', '@']) && !after.starts_with(['(', '_']);
-    let is_greeted = ["hi ", "hey ", "hello ", "dear ", "thanks "].iter().any(|greeting| {
+    let is_introduced = LEADS.iter().any(|lead| {
         before
-            .get(before.len().saturating_sub(greeting.len())..)
-            .is_some_and(|end| end.eq_ignore_ascii_case(greeting))
+            .get(before.len().saturating_sub(lead.len())..)
+            .is_some_and(|end| end.eq_ignore_ascii_case(lead))
     });
     let is_no_word = || !is_constant && (!written.is_ascii() || given_names::has_given_name(written));
     written.chars().count() >= MIN_LETTERS
-        && (is_cell || is_in_capitals || is_in_path || is_greeted || is_no_word())
+        && (is_cell || is_in_capitals || is_in_path || is_introduced || is_no_word())
 }
 
 /// Returns whether a value addresses a household: `Mr & Mrs Uren`, `The Vosper Family`.

@@ -177,3 +177,18 @@ pub fn is_in_variable(key: &str, value: &Leaf<'_>) -> bool {
         && value.text.bytes().all(|byte| byte.is_ascii_alphanumeric())
         && plausible::password(value.text)
 }
+
+/// Returns whether a value in lower case says where a secret is kept: a link, or its name in a vault.
+pub fn is_locator(value: &str) -> bool {
+    const STARTS: [&str; 8] = [
+        "https://",
+        "http://",
+        "op://",
+        "ref+",
+        "vault:secret/",
+        "vault:kv/",
+        "arn:aws:secretsmanager:",
+        "arn:aws:ssm:",
+    ];
+    STARTS.iter().any(|start| value.starts_with(start)) && value.contains([':', '/'])
+}

@@ -307,7 +307,7 @@ pub fn password(value: &str) -> bool {
             lower.as_str(),
             "password" | "todo" | "fixme" | "passed" | "failed" | "skipped" | "enabled" | "disabled"
         );
-    let is_link = lower.starts_with("https://") || lower.starts_with("http://");
+    let is_link = passwords::is_locator(&lower);
     let constant = lower.strip_prefix("0x").and_then(|digits| u32::from_str_radix(digits, 16).ok());
     let is_other = (is_reference && !passwords::is_random(value))
         || constant.is_some_and(|bits| bits.is_power_of_two() || bits <= 0xff)

@@ -48,7 +48,7 @@ pub(super) static ROWS: &[Row] = &[
         .context("phone|phones|telephone|tel|mobile|cell|cellphone|fax|call me|call us|call him|call her|call them|call on|call at|calling|dial|text me|reach me|\
             my number|emergency contact|next of kin|sms|whatsapp|hotline|landline|voicemail|telefon|teléfono|téléphone|telefone|telefono|\
             mob|mobil|handy|telefax|durchwahl|rufnummer|tél|móvil|celular|cellulare|telefoon|mobiel")
-        .fields("iphone|mobile|cell|tel|fax|pager|landline|msisdn|whatsapp|contact number|contact no|caller id|callback number|telno|telnr|mobileno|\
+        .fields("iphone|mobile|cell|tel|fax|pager|landline|msisdn|whatsapp|contact number|contact no|name and number|caller id|callback number|telno|telnr|mobileno|\
             from number|to number|caller number|calling number|called number|dialled number|dialed number|wa id|sms number|mob|ph nbr|ph nr|ph no|ph num|phn num|phn no|phn nbr|phone day|hm phn|wk phn|home phn|work phn|cell phn|hm ph|wk ph|home ph|work ph|cell ph|mobile ph|bus ph")
         .examples(&["Call me on «5550 1234».", "«555 0132» (mobile)", "Mobil «0171/5550124»", "cell=«4155550132»", "phone bought 2024-01-15", "'phone': None, 'order': 12345678"]),
     PHONE.shape(r"0[1-9]\d{1,4} / \d{2,8}(?:[ -]\d{1,4}){0,3}").check(plausible::phone).context("phone|telephone|tel|mobile|mobil|fax|telefon|telefax")

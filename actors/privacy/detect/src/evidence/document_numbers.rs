@@ -1,7 +1,7 @@
 //! Judges the numbers under a heading such as `ID number` or `License number`, which orders and software have too.
 
 use aesp_data_types::{
-    keys::Role,
+    keys::{Role, names_other},
     rule::{Rule, is_among},
 };
 use aesp_decode::json::Leaf;
@@ -44,12 +44,22 @@ pub(super) fn implied_key(heading: &str, value: &str) -> Option<&'static str> {
     if !value.starts_with(|first: char| first.is_ascii_digit()) {
         return None;
     }
-    let asks_for_phone =
-        || is_among(&["number", "nummer", "num"], heading) || unlisted::has_word(heading, "reach");
+    let is_for_calls = || {
+        ["contact", "emergency", "phone", "telefon"].into_iter().any(|word| unlisted::has_word(heading, word))
+            && !names_other(heading, false)
+    };
+    let asks_for_phone = || {
+        is_among(&["number", "nummer", "num", "home", "work", "office"], heading)
+            || unlisted::has_word(heading, "reach")
+    };
+    // In an API's answer, the id under `contact` may have that form too.
+    let is_american =
+        || value.len() == "4155550132".len() && plausible::is_digits(value) && !value.starts_with(['0', '1']);
     if heading.eq_ignore_ascii_case("account") && plausible::is_digits(value) {
         Some("acct")
     } else {
-        (plausible::plain_national_phone(value) && asks_for_phone()).then_some("phn")
+        let is_national = plausible::plain_national_phone(value) && (asks_for_phone() || is_for_calls());
+        (is_national || (is_american() && heading != "contact" && is_for_calls())).then_some("phn")
     }
 }
 

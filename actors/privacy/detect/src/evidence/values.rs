@@ -149,8 +149,11 @@ impl<'d> Evidence<'d> {
     #[inline]
     fn without_hits(&mut self, scope: &mut Scope<'d>, key: Key<'d>, leaf: &Leaf<'_>) {
         let name = || Self::key_text(&self.labels, scope, leaf);
+        let is_implied = || document_numbers::implied_key(name(), leaf.text).is_some();
         match (key.weak, key.rules.first()) {
-            (None, Some(_)) if key.is_mail() && plausible::is_digits(leaf.text) => scope.shows |= COUNTED,
+            (None, Some(_)) if key.is_mail() && plausible::is_digits(leaf.text) && !is_implied() => {
+                scope.shows |= COUNTED
+            }
             (Some(rule), _) if rule.data_type.identifies => self.document_number(scope, rule, leaf),
             (Some(rule), _) => {
                 if unlisted::is_first_name(name(), leaf.text) {
@@ -184,6 +187,7 @@ impl<'d> Evidence<'d> {
             {
                 self.unusual(scope, key, rule, leaf)
             }
+            (None, _) if is_implied() => self.implied_number(scope, leaf),
             (None, Some(_)) if key.stem == Some(Stem::Contact) && is_long_number(leaf.text) => {
                 self.untyped_number(scope, leaf)
             }
@@ -207,9 +211,6 @@ impl<'d> Evidence<'d> {
             }
             (None, None) if scope.key.is_field() && captions::is_instruction(leaf.text) => {
                 self.instruction(scope, leaf)
-            }
-            (None, None) if document_numbers::implied_key(name(), leaf.text).is_some() => {
-                self.implied_number(scope, leaf)
             }
             (None, None) if leaf.place == Place::Text && !key.is_serial() && is_long_number(leaf.text) => {
                 self.untyped_number(scope, leaf)

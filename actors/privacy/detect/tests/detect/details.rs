@@ -851,6 +851,7 @@ fn a_password_that_is_a_word_stays_hidden_in_a_sentence_that_gives_it() {
 fn a_value_stays_hidden_without_its_apostrophe_and_with_a_space_in_its_number() {
     let later = after("last_name,street,password\nO'Rourke,Lindenweg 4a,letmein\nBean,,\n");
     assert_eq!(later("Ms ORourke of Lindenweg 4 a"), "Ms [PERSON] of [LOCATION]");
+    assert_eq!(after("last_name,plan\nTammen,gold\n")("GET / user=tammen"), "GET / user=[PERSON]");
     assert_eq!(later("his pw is letmein"), "his pw is [PASSWORD]");
     let program = "import a.b.C;\nclass X {\n  @Bean\n  public Y y() { return z(); }\n}\n";
     assert_eq!(later(program), program);
@@ -862,5 +863,22 @@ fn a_question_an_xml_term_and_a_street_with_its_postcode_need_no_known_key() {
         "Your name,Who should we call in an emergency?,Their number\n«PERSON Marit Oldenkamp»,«PERSON Tendai Mukwena»,«PHONE_NUMBER 07700 900123»\n",
         "<Props><S N=\"Surname\">«PERSON Oldenkamp»</S><DT N=\"BirthDate\">«DATE_OF_BIRTH 1981-03-14T00:00:00»</DT></Props>",
         "(409, 29, '«LOCATION 796 Dundas Street West»', '«LOCATION Toronto»', 'ON', '«LOCATION M6J 1V1»', 5.94),\n(411, 44, '«LOCATION Porthaninkatu 9»', '«LOCATION Helsinki»', NULL, '«LOCATION 00530»', 13.86);\n",
+    ]);
+}
+
+#[test]
+fn braces_may_quote_a_password_and_a_vaults_name_is_none() {
+    check_texts(&[
+        "var c = \"Server=db;Uid=sa;Pwd={«PASSWORD x7!Kq9#mZ2v»};\";\n",
+        "import pyodbc\nc = pyodbc.connect(\"Server=db;Pwd={password};\".format(password=p))\n",
+        "db_password: arn:aws:secretsmanager:eu-west-1:123456789012:secret:db-AbC123\npassword: vault:secret/data/db#pw\n",
+    ]);
+}
+
+#[test]
+fn a_number_of_digits_alone_counts_under_a_heading_for_contacts() {
+    check_texts(&[
+        "name,email,Emergency contact,Phone/Email,Contact,Home,contact_id\n«PERSON Wiebke Tammen»,«EMAIL_ADDRESS w@x.de»,«PHONE_NUMBER 9375550132»,«PHONE_NUMBER 07700900456»,«PHONE_NUMBER 07700900457»,«PHONE_NUMBER 02079460001»,9375550133\n",
+        "email,Emergency contact name and number\n«EMAIL_ADDRESS w@x.de»,«PERSON Emeka Nwosu» «PHONE_NUMBER 07700900459»\n",
     ]);
 }

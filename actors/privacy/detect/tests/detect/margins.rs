@@ -158,3 +158,20 @@ fn a_margin_that_each_line_repeats_is_no_column() {
         "remote: [\nremote: [\"id\", \"last_name\"],\nremote: [\"1\", \"«PERSON Oldenkamp»\"]\nremote: ]\n",
     ]);
 }
+
+#[test]
+fn a_table_is_read_below_a_warning_and_below_a_line_with_a_bar() {
+    check_texts(&[
+        "/app/a.py:3: UserWarning: x\n  df = f(x)\n   id last_name\n0   1    «PERSON Tammen»\n1   2     «PERSON Onken»\n",
+        "import pandas as pd\n\n id | last_name\n----+----------\n  1 | «PERSON Tammen»\n",
+        "2026-01-02 10:00:00 | INFO | done\n+----+-----------+\n| id | last_name |\n+----+-----------+\n|  1 | «PERSON Tammen»    |\n+----+-----------+\n",
+    ]);
+}
+
+#[test]
+fn a_heading_is_read_where_a_narrow_column_cuts_or_wraps_it() {
+    check_texts(&[
+        "┏━━━━┳━━━━━━━━━┓\n┃ id ┃ last_n… ┃\n┡━━━━╇━━━━━━━━━┩\n│ 1  │ «PERSON Tammen»  │\n└────┴─────────┘\n",
+        "┌─────┬────────────┐\n│ id  ┆ date_of_bi │\n│ --- ┆ rth        │\n│ i64 ┆ ---        │\n│     ┆ str        │\n╞═════╪════════════╡\n│ 1   ┆ «DATE_OF_BIRTH 1981-03-14» │\n└─────┴────────────┘\n",
+    ]);
+}

@@ -241,7 +241,7 @@ impl<'t> Reader<'t, '_, '_> {
         }
     }
 
-    /// Notes the lines of data that begin at the margin, up to the next line of code.
+    /// Notes the lines of data that begin at the margin or with a table's header, up to the next line of code.
     fn find_data(&mut self, start: usize) {
         let text = self.input.text;
         let line = |from: usize| &text[from..line_end(text.as_bytes(), from)];
@@ -251,7 +251,9 @@ impl<'t> Reader<'t, '_, '_> {
             && self.outer.is_empty()
             && text[..start].trim_ascii_end().ends_with([')', ';']);
         if start < self.data_end
-            || !(is_at_margin || follows_statement)
+            || !(is_at_margin
+                || follows_statement
+                || (self.outer.is_empty() && rows::may_be_header(&text[start..])))
             || classify(line(start)) != Line::Data
         {
             return;

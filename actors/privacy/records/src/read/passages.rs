@@ -58,7 +58,8 @@ fn copy<'t>(text: &str, from: &Records<'t>, to: &mut Records<'t>, test: impl Fn(
                 let before = &text[..value.span.start];
                 let written = &text[value.span.clone()];
                 let form = if before.ends_with(['"', '\'']) { Form::Literal } else { value.form };
-                let is_field = before.ends_with('{') || is_placeholder(written);
+                let is_field =
+                    (before.ends_with('{') && !is_quoted_by_braces(written)) || is_placeholder(written);
                 let is_reason = value.key.as_deref().is_some_and(|key| is_reason(key, written));
                 if value.key.is_none() || (!is_field && !is_reason && test(written, before.as_bytes())) {
                     to.value(Value { form, ..value.clone() });
@@ -67,6 +68,14 @@ fn copy<'t>(text: &str, from: &Records<'t>, to: &mut Records<'t>, test: impl Fn(
             Event::Close { end } => to.close(*end),
         }
     }
+}
+
+/// Returns whether braces quote a value, as in a connection string. A format's field has a name, and perhaps a conversion: `{pw!r:>8}`.
+fn is_quoted_by_braces(value: &str) -> bool {
+    let is_word = !value.contains(['.', '_', '(', '[', ' ', '\'', '"']);
+    let has = |test: fn(char) -> bool| value.contains(test);
+    let is_mixed = has(char::is_numeric) && has(char::is_uppercase) && has(char::is_lowercase);
+    (is_word && is_mixed && value.len() >= "Tulp4413".len()) || aesp_record_model::is_generated(value)
 }
 
 /// Returns whether a pair is a message with its reason: `failed to read the password: Interrupted`.

@@ -1,4 +1,4 @@
-//! Finds a table in source code: a list of lists whose first row has the headings.
+//! Finds tables in source code: a list of lists whose first row has the headings, and what a program has printed.
 
 use aesp_record_model::{Event, Input, Records, Value, Vocabulary, bytes::window};
 
@@ -52,4 +52,16 @@ fn is_data(input: Input<'_, '_>, cell: &Value<'_>) -> bool {
         return !(is_identifier && input.vocabulary.knows(text));
     }
     text.parse::<f64>().is_ok() || ["true", "false"].iter().any(|word| word.eq_ignore_ascii_case(text))
+}
+
+/// Returns whether the first of some lines may head a printed table. It has only words, and gaps or bars between them, or else a row's
+/// number or a rule below it.
+pub(super) fn may_be_header(lines: &str) -> bool {
+    let is_in_header = |sign: char| sign.is_alphanumeric() || " _|.-#".contains(sign);
+    let rest = lines.trim_start_matches(is_in_header);
+    let header = lines[..lines.len() - rest.len()].trim_ascii();
+    let Some(below) = rest.strip_prefix('\n').or(rest.strip_prefix("\r\n")) else { return false };
+    let is_above_row =
+        below.trim_start_matches(' ').starts_with(|first: char| first.is_ascii_digit() || first == '-');
+    header.starts_with(char::is_alphabetic) && (is_above_row || header.contains("  "))
 }
