@@ -83,12 +83,3 @@ pub fn is_symbol(sign: char) -> bool {
             | '\u{fe00}'..='\u{fe6f}' | '\u{feff}'..='\u{ff20}' | '\u{ff5c}' | '\u{1f000}'..='\u{1faff}'
     )
 }
-
-/// Returns what follows the `L12: ` with which some tools number a file's lines.
-#[must_use]
-pub fn after_lettered_number(line: &str) -> Option<&str> {
-    let number = line.strip_prefix('L')?;
-    let rest = number.trim_start_matches(|sign: char| sign.is_ascii_digit());
-    let content = rest.strip_prefix(": ").or((rest == ":").then(|| &rest[1..]))?;
-    (rest.len() < number.len()).then_some(content)
-}

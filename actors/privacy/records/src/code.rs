@@ -10,5 +10,5 @@ mod tokens;
 mod unpacking;
 
 pub(crate) use language::{Language, Syntax, ends_in_string};
-pub(crate) use literal::{literal, literals};
+pub(crate) use literal::{literal, literals, printed_end};
 pub(crate) use source::{Passage, Role, source};

@@ -37,7 +37,20 @@ fn follows_equals(raw: &[u8], finding: &Finding) -> bool {
 
 fn share_line(raw: &[u8], earlier: &Finding, later: &Finding) -> bool {
     let gap = raw.get(earlier.span.end..later.span.start).filter(|gap| gap.len() <= MAX_GAP_BYTES);
-    // Elements of XML and printed objects have `email=` too.
-    let is_border = |pair: &[u8]| matches!(pair, b"\\n" | b"/>" | b"),");
-    earlier.pointer == later.pointer && gap.is_some_and(|gap| !gap.windows(2).any(is_border))
+    let has_break = |gap: &[u8]| gap.windows(2).any(|pair| pair == b"\\n");
+    earlier.pointer == later.pointer && gap.is_some_and(|gap| !has_break(gap) && !parts_siblings(gap))
+}
+
+/// Returns whether a text closes one bracket or tag and opens the next. Elements of XML and printed objects have `email=` too.
+fn parts_siblings(gap: &[u8]) -> bool {
+    let mut depth = 0;
+    for byte in gap {
+        match byte {
+            b'(' | b'[' | b'{' | b'<' if depth < 0 => return true,
+            b'(' | b'[' | b'{' | b'<' => depth += 1,
+            b')' | b']' | b'}' | b'>' => depth -= 1,
+            _ => {}
+        }
+    }
+    false
 }

@@ -182,8 +182,18 @@ async fn the_next_element_or_object_in_her_line_is_another_person() {
         format!(
             r#"<rows><row email="{ADA}" dob="1981-03-14"/><row last_name="Quennell" dob="1975-11-02"/></rows>"#
         ),
+        format!("[User{{email='{ADA}', dob='1981-03-14'}}, User{{last_name='Quennell', dob='1975-11-02'}}]"),
+        format!(
+            "<ul><li>last_name: Byron, email: {ADA}</li><li>last_name: Quennell, dob: 1975-11-02</li></ul>"
+        ),
         format!("[Row(email='{ADA}', dob='1981-03-14'), Row(last_name='Quennell', dob='1975-11-02')]"),
     ] {
         assert_eq!(left_after_her_erasure(&line).await, ["1975-11-02", "Quennell"], "{line}");
     }
+}
+
+#[tokio::test]
+async fn each_item_of_a_list_in_one_line_is_a_record() {
+    let list = format!("<ul><li>{ADA}, {PHONE}</li><li>bob@example.org, +44 20 7946 0959</li></ul>");
+    assert_eq!(left_after_her_erasure(&list).await, ["+44 20 7946 0959", "bob@example.org"]);
 }

@@ -218,8 +218,6 @@ fn without_margin(line: Slice<'_>) -> Slice<'_> {
     let content = match Margin::of(line) {
         // Aligned cells before a time.
         Margin::Path { path, .. } if path.contains(' ') => line,
-        // It may be a cell.
-        Margin::Time => line,
         margin => margin.strip(line).unwrap_or(line),
     };
     let content = content.without_byte_order_mark();

@@ -175,7 +175,7 @@ fn read_lines<'t>(
         if statements.peek().is_some_and(|statement| statement.start <= whole.start) {
             continue;
         }
-        let margin = if is_in_diff { Margin::Diff } else { Margin::of(whole) };
+        let margin = if is_in_diff { Margin::Diff } else { Margin::above(whole, &lines) };
         let line = margin.strip(whole).unwrap_or(whole).without_byte_order_mark();
         let rest = lines.with_margin(margin);
         let candidate = Candidate { line, rest, previous, above, vocabulary: input.vocabulary };

@@ -1,6 +1,9 @@
 //! Lines, without what `cat -n`, `grep` and `diff` put before them.
 
-use aesp_record_model::{notices, words::after_lettered_number};
+use aesp_record_model::{
+    margins::{self, after_lettered_number},
+    notices,
+};
 
 use super::slice::Slice;
 
@@ -23,8 +26,8 @@ pub(super) enum Margin<'t> {
     Diff,
     /// The `>` of a quotation.
     Quotation,
-    /// The time that `docker logs -t` and CI logs print.
-    Time,
+    /// This text, with any digits in the place of its own: a log's time and level.
+    Like(&'t str),
 }
 
 impl<'t> Margin<'t> {
@@ -33,12 +36,20 @@ impl<'t> Margin<'t> {
         match line.text.as_bytes() {
             [b'+', next, ..] if next.is_ascii_alphabetic() || b"\"|".contains(next) => Self::Diff,
             [b'>', b' ', ..] => Self::Quotation,
-            [b'2', ..] if after_time(line).is_some() => Self::Time,
             // A log's date or time.
             [b'0'..=b'9', _, _, _, b'-', b'0'..=b'9', _, b'-', ..]
             | [b'0'..=b'9', _, b':', b'0'..=b'9', _, b':', ..] => Self::None,
             _ if after_number(line).is_some() => Self::Number,
             _ => Self::of_path(line).unwrap_or(Self::None),
+        }
+    }
+
+    /// The same, or else the margin that it shares with the text below it.
+    pub(super) fn above(line: Slice<'t>, below: &Lines<'t>) -> Self {
+        let shared = || margins::shared_length(line.text, &below.text[below.at..]);
+        match Self::of(line) {
+            Self::None => shared().map_or(Self::None, |length| Self::Like(&line.text[..length])),
+            margin => margin,
         }
     }
 
@@ -78,18 +89,10 @@ impl<'t> Margin<'t> {
                 }
                 _ => None,
             },
-            Self::Time => after_time(line),
+            Self::Like(model) => margins::length_like(model, line.text).map(|length| line.skip(length)),
             Self::Quotation => line.between("> ", "").or_else(|| line.between(">", "")),
         }
     }
-}
-
-/// Returns what follows a time such as `2026-01-02T10:00:00.123Z` and its space.
-fn after_time(line: Slice<'_>) -> Option<Slice<'_>> {
-    let rest = line.text.trim_start_matches(|sign: char| sign.is_ascii_digit() || "-:.T".contains(sign));
-    let is_time = line.text.len() - rest.len() >= "2026-01-02T10:00:00".len();
-    let content = rest.strip_prefix("Z ")?;
-    is_time.then(|| line.keep_end(content))
 }
 
 /// Returns what follows a line number and its separator.

@@ -38,6 +38,8 @@ use crate::{
     value_spelling::pluses_as_spaces,
 };
 
+/// How far after a hit the end of its item of HTML is sought.
+const MAX_ITEM_BYTES: usize = 512;
 /// No shorter text has a key and a value: `pw=abc`.
 const MIN_BYTES: usize = 6;
 /// How far from other personal data a line such as `Name: …` stands at most.
@@ -215,7 +217,8 @@ impl<'d> Evidence<'d> {
             self.add_found("PERSON", addressees::CONFIDENCE, introduced);
             self.read_unkeyed(string, has_lines, events, &identifiers);
         }
-        if !self.scratch.is_empty() && has_lines {
+        if !self.scratch.is_empty() && (has_lines || (identifiers.len() > 1 && string.text.contains("</li>")))
+        {
             self.add_lines(covered(events, heads), string);
         }
         Ok(())
@@ -361,12 +364,25 @@ impl<'d> Evidence<'d> {
                 continue;
             }
             let start = memchr::memrchr(b'\n', &bytes[done..hit.start]).map_or(done, |at| done + at + 1);
+            if let Some(end) = html_item_end(string.text, start, hit.end) {
+                done = end;
+                self.parts.push(Part::line(string.in_input(start)..string.in_input(end)));
+                continue;
+            }
             done = memchr::memchr(b'\n', &bytes[hit.end..]).map_or(bytes.len(), |at| hit.end + at);
             done = contact_block_end(string.text, start..done, &self.scratch[index..]).unwrap_or(done);
             let end = item_end(string.text, start..done);
             self.parts.push(Part::line(string.in_input(start)..string.in_input(end)));
         }
     }
+}
+
+/// Returns the end of a list's item with an e-mail address, if another follows in its line. `hit_end` lies in it.
+fn html_item_end(text: &str, start: usize, hit_end: usize) -> Option<usize> {
+    const END_TAG: &str = "</li>";
+    let rest = text[hit_end..text.floor_char_boundary(hit_end + MAX_ITEM_BYTES)].lines().next()?;
+    let end = hit_end + rest.find(END_TAG)? + END_TAG.len();
+    (text[end..].trim_start_matches(' ').starts_with("<li") && text[start..end].contains('@')).then_some(end)
 }
 
 /// Returns whether a value may be an e-mail address, of which the scan of its text saw only the end: `karen&liam@example.org`.

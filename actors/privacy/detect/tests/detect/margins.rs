@@ -175,3 +175,12 @@ fn a_heading_is_read_where_a_narrow_column_cuts_or_wraps_it() {
         "┌─────┬────────────┐\n│ id  ┆ date_of_bi │\n│ --- ┆ rth        │\n│ i64 ┆ ---        │\n│     ┆ str        │\n╞═════╪════════════╡\n│ 1   ┆ «DATE_OF_BIRTH 1981-03-14» │\n└─────┴────────────┘\n",
     ]);
 }
+
+#[test]
+fn a_repeated_margin_is_no_part_of_the_first_cell() {
+    check_texts(&[
+        "[INFO] last_name,plan\n[INFO] «PERSON Oldenkamp»,gold\n[INFO] «PERSON Vlaicu»,gold\n",
+        "a/b.txt:1: last_name | plan\na/b.txt:2:-----------+-----\na/b.txt:3: «PERSON Oldenkamp» | gold\n",
+        "import pandas as pd\n\n{\"columns\": [\"id\", \"last_name\"],\n\"rows\": [\n[1, \"«PERSON Oldenkamp»\"]\n]}\n",
+    ]);
+}

@@ -49,6 +49,19 @@ pub(crate) fn literal<'t>(input: Input<'t, '_>, key: Key<'t>, records: &mut Reco
     Some(Reader::new(input.text, records).read(key, input.start, &first).end)
 }
 
+/// Returns the end of the rows or records in brackets that begin a text and end a line, as a program prints them.
+pub(crate) fn printed_end(input: Input<'_, '_>) -> Option<usize> {
+    let text = &input.text[input.start..];
+    let first = text.trim_start_matches(['[', '{', ' ', '\r', '\n']);
+    let brackets = &text[..text.len() - first.len()];
+    let holds_records = brackets.contains('{') || brackets.matches('[').count() > 1;
+    if !holds_records || !first.starts_with(['"', '\'']) {
+        return None;
+    }
+    let end = literal(input, None, &mut Records::default())?;
+    input.text[end..].starts_with(['\r', '\n']).then_some(end)
+}
+
 /// Reads the literals amid other text. Returns the ranges of those that it has understood completely, or else of their intact records.
 pub(crate) fn literals<'t>(input: Input<'t, '_>, records: &mut Records<'t>) -> Vec<Range<usize>> {
     let bytes = input.text.as_bytes();

@@ -250,6 +250,9 @@ impl<'t> Reader<'t, '_, '_> {
         let follows_statement = std::mem::replace(&mut self.was_at_margin, is_at_margin)
             && self.outer.is_empty()
             && text[..start].trim_ascii_end().ends_with([')', ';']);
+        if is_at_margin && self.outer.is_empty() {
+            self.find_printed(start);
+        }
         if start < self.data_end
             || !(is_at_margin
                 || follows_statement

@@ -194,4 +194,5 @@ fn ends_value(input: Input<'_, '_>, open: &Head<'_>, head: &Head<'_>) -> bool {
     let is_delimiter = |sign| matches!(sign, ' ' | '\t' | ',' | ';' | '|' | '&') || is_symbol(sign);
     before.ends_with(is_delimiter)
         || ["\\n", "\\r", "\\t", "<br>", "<br/>", "<br />"].iter().any(|escape| before.ends_with(escape))
+        || ["</li>", "</p>", "</div>"].iter().any(|tag| input.text[input.start..head.start].contains(tag))
 }

@@ -1,6 +1,6 @@
 //! Splits a text into lines, without what `git diff`, `cat -n`, `grep` and mail programs put before them.
 
-use aesp_record_model::{Input, words::after_lettered_number};
+use aesp_record_model::{Input, margins::after_lettered_number};
 
 use super::markup;
 

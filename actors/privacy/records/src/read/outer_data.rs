@@ -2,7 +2,7 @@
 //!
 //! Cut at a code fence or read as source code, such a file would lose the keys of all that follows.
 
-use aesp_record_model::{Input, Records, words::begins_with};
+use aesp_record_model::{Input, words::begins_with};
 
 use crate::code::{self, Syntax};
 
@@ -17,7 +17,7 @@ pub(super) fn end(input: Input<'_, '_>) -> Option<usize> {
         return Some(input.text.len());
     }
     aesp_tables::leading_table_end(input)
-        .or_else(|| literal_end(input))
+        .or_else(|| code::printed_end(input))
         .or_else(|| html_table_end(input))
         .or_else(|| fenced_cell_end(input))
         .or_else(|| yaml_end(input))
@@ -41,19 +41,6 @@ fn titled_table_end(input: Input<'_, '_>) -> Option<usize> {
             .then(|| aesp_tables::leading_table_end(Input { start, ..input }))??;
         text[start..end].lines().any(aesp_tables::has_odd_quotes).then_some(end)
     })
-}
-
-/// Returns the end of the rows or records in brackets that stand above source code, as an answer does above its query.
-fn literal_end(input: Input<'_, '_>) -> Option<usize> {
-    let text = &input.text[input.start..];
-    let first = text.trim_start_matches(['[', '{', ' ', '\r', '\n']);
-    let brackets = &text[..text.len() - first.len()];
-    let holds_records = brackets.contains('{') || brackets.matches('[').count() > 1;
-    if !holds_records || !first.starts_with(['"', '\'']) {
-        return None;
-    }
-    let end = code::literal(input, None, &mut Records::default())?;
-    input.text[end..].starts_with(['\r', '\n']).then_some(end)
 }
 
 /// `sqlite3` writes the rows without their table.

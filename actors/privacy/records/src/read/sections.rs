@@ -5,14 +5,13 @@ use std::ops::Range;
 use aesp_record_model::{
     Input,
     bytes::{after_spaces, line_end, run_end, window},
+    margins::{self, MAX_NUMBER_DIGITS, after_lettered_number},
     notices,
-    words::after_lettered_number,
 };
 
 use crate::code::Syntax;
 
 const MAX_PATH_BYTES: usize = 256;
-const MAX_NUMBER_DIGITS: usize = 7;
 
 pub(super) struct Section {
     pub(super) range: Range<usize>,
@@ -39,22 +38,6 @@ impl Margin<'_> {
         self.own_length(line).or_else(|| notices::stands_for_lines(line).then_some(line.len()))
     }
 
-    /// Returns how many bytes two lines begin with that differ at most in their numbers. A number may grow into its padding.
-    pub(super) fn count_alike(model: &str, line: &str) -> usize {
-        let model = model.as_bytes();
-        let line = line.as_bytes();
-        let is_alike = |at: &usize| {
-            let is_in_number = || {
-                window(model, *at, MAX_NUMBER_DIGITS)[*at..]
-                    .trim_ascii_start()
-                    .first()
-                    .is_some_and(u8::is_ascii_digit)
-            };
-            model[*at] == line[*at] || (line[*at].is_ascii_digit() && is_in_number())
-        };
-        (0..model.len().min(line.len())).take_while(is_alike).count()
-    }
-
     fn own_length(self, line: &str) -> Option<usize> {
         match self {
             Self::Diff => match line.as_bytes() {
@@ -66,13 +49,7 @@ impl Margin<'_> {
                 _ => None,
             },
             Self::Number => number_length(line),
-            Self::Like(model) => {
-                let length = Self::count_alike(model, line);
-                // A line without content may lack the last space.
-                let is_whole = length >= model.trim_ascii_end().len();
-                (is_whole && (length == model.len() || line[length..].trim_ascii().is_empty()))
-                    .then_some(length)
-            }
+            Self::Like(model) => margins::length_like(model, line),
             Self::Path(length) => {
                 let rest = line.get(length..)?;
                 let number = number_length(rest.strip_prefix([':', '-'])?);

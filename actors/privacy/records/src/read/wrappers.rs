@@ -2,7 +2,7 @@
 //!
 //! Other formats have a key beside each value, and are read in place. Nothing is read again unless a line opens such a format.
 
-use aesp_record_model::{Input, Records, Vocabulary, words::begins_with};
+use aesp_record_model::{Input, Records, Vocabulary, margins, words::begins_with};
 
 use super::{excerpt::Excerpt, sections::Margin};
 use crate::code;
@@ -29,7 +29,8 @@ pub(super) fn read<'t>(input: Input<'t, '_>, is_source: bool, records: &mut Reco
         at += length + 1;
         let opens = |length: &usize| opens_format(&line[*length..], input.vocabulary);
         let prefix = || if is_source { None } else { prefix_length(line).filter(opens) };
-        let shared = || if is_source { None } else { shared_length(line, &text[at..]).filter(opens) };
+        let shared =
+            || if is_source { None } else { margins::shared_length(line, &text[at..]).filter(opens) };
         let Some(length) = margin_length(line).filter(opens).or_else(shared).or_else(prefix) else {
             continue;
         };
@@ -107,27 +108,6 @@ fn margin_length(line: &str) -> Option<usize> {
         }
     };
     Some(line.len() - rest.strip_prefix(' ').unwrap_or(rest).len())
-}
-
-/// Returns the length of a margin that only its repetition shows: `[INFO] `, `remote: `, `10:00:01  `, `   7 │ `.
-fn shared_length(line: &str, below: &str) -> Option<usize> {
-    let length = Margin::count_alike(line, below).min(MAX_PREFIX_BYTES);
-    let shared = &line[..line.floor_char_boundary(length)];
-    if shared.starts_with("< ") || shared.starts_with("| +") {
-        return Some(if shared.starts_with('<') { "< ".len() } else { "| +".len() });
-    }
-    if shared.starts_with("E  ") {
-        return Some("E".len());
-    }
-    let (mark, sign) = shared.char_indices().rfind(|(_, sign)| matches!(sign, ':' | ']' | ')' | '│'))?;
-    // The rest of a time or a line's number.
-    let rest = line[mark + sign.len_utf8()..]
-        .trim_start_matches(|sign: char| sign.is_ascii_digit() || ".Z".contains(sign));
-    let length = line.len() - rest.strip_prefix([' ', '\t']).unwrap_or(rest).len();
-    let margin = shared.get(..length)?;
-    let is_data =
-        margin.contains(['"', '\'', '{', '<', '=', ',']) || margin.trim_ascii_start().starts_with(['-', '│']);
-    (margin.contains(char::is_alphanumeric) && !is_data).then_some(length)
 }
 
 /// Returns the length of the tags, the label or the log's prefix that a line begins with.

@@ -3,7 +3,7 @@
 use aesp_record_model::{Event, Input, Records, Value, Vocabulary, bytes::window};
 
 use super::{Passage, Reader, Role};
-use crate::code::literal;
+use crate::code::{literal, printed_end};
 
 const MAX_HEADER_BYTES: usize = 1_024;
 
@@ -23,6 +23,19 @@ impl Reader<'_, '_, '_> {
             Event::Open { .. } | Event::Close { .. } => None,
         });
         if start >= self.data_end && values.skip(width).all(|value| is_data(input, value)) {
+            self.data_end = end;
+            self.passages.push(Passage { range: start..end, role: Role::Data });
+        }
+    }
+
+    /// Notes the literal that begins a line as data, if no statement leads to it.
+    pub(super) fn find_printed(&mut self, start: usize) {
+        let is_free =
+            self.frame.clause.length == 0 && !self.input.text[..start].trim_ascii_end().ends_with('=');
+        if is_free
+            && start >= self.data_end
+            && let Some(end) = printed_end(Input { start, ..self.input })
+        {
             self.data_end = end;
             self.passages.push(Passage { range: start..end, role: Role::Data });
         }
