@@ -117,6 +117,20 @@ fn without_note(key: &[u8]) -> Option<&[u8]> {
     Some(&key[..open?])
 }
 
+/// Returns a key without the format of dates at its end, if it has one: `dob_yyyymmdd`, `dob_dd_mm_yyyy`.
+#[inline]
+fn without_date_format(key: &[u8]) -> Option<&[u8]> {
+    let is_letter = |byte: u8| matches!(byte.to_ascii_lowercase(), b'd' | b'm' | b'y');
+    let [.., before, last] = *key else { return None };
+    if before != last || !is_letter(last) {
+        return None;
+    }
+    let run = run_start(key, key.len(), "_yyyy_mm_dd".len(), |byte| is_letter(byte) || is_separator(byte));
+    let start = (run..key.len()).find(|at| is_letter(key[*at]) && *at > 0 && begins_word(key, *at))?;
+    let letters = key[start..].iter().filter(|byte| is_letter(**byte)).count();
+    (letters >= "ddmmyy".len()).then(|| trimmed(&key[..start]))
+}
+
 /// Returns whether a heading is the German `Str.` or `Str./Nr.`. Without its dot, `str` is a type.
 fn abbreviates_street(key: &[u8]) -> bool {
     let [b'S' | b's', b'T' | b't', b'R' | b'r', b'.', rest @ ..] = key else { return false };
@@ -205,7 +219,7 @@ impl Keys {
             // Python's name of a module, a class or a function.
             _ if key.ends_with(b"__name__") => return Key::default(),
             _ if abbreviates_street(key) => b"street",
-            _ => key,
+            _ => without_date_format(key).unwrap_or(key),
         };
         let spelled = with_number_spelled(key);
         let key = spelled.as_deref().unwrap_or(key);

@@ -197,3 +197,11 @@ async fn each_item_of_a_list_in_one_line_is_a_record() {
     let list = format!("<ul><li>{ADA}, {PHONE}</li><li>bob@example.org, +44 20 7946 0959</li></ul>");
     assert_eq!(left_after_her_erasure(&list).await, ["+44 20 7946 0959", "bob@example.org"]);
 }
+
+#[tokio::test]
+async fn a_line_that_begins_with_a_name_is_about_that_person_alone() {
+    let lines = format!("Sarah Jones, email: {ADA}\nJohn Smith, tel: {PHONE}, DOB: 1970-01-02\n");
+    assert_eq!(left_after_her_erasure(&lines).await, [PHONE, "1970-01-02", "John Smith"]);
+    let list = format!("- Sarah Jones: {ADA}\n- John Smith: {PHONE}\n- Plumber, IBAN: NL91ABNA0417164300\n");
+    assert_eq!(left_after_her_erasure(&list).await, [PHONE, "John Smith", "NL91ABNA0417164300"]);
+}

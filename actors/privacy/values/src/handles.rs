@@ -12,17 +12,18 @@ const MAX_LETTERS: usize = 24;
 /// A longer word is hardly a surname and one more letter by chance, also in a sentence.
 const MAX_DOUBTFUL_LETTERS: usize = 7;
 
-/// Returns the words of ASCII that are made of two capitalised ones: `AnnTrewin`.
+/// Returns the words of ASCII that a capital divides: `AnnTrewin`, `annTrewin`.
 pub fn joined_pairs(text: &str) -> impl Iterator<Item = [Range<usize>; 2]> {
     let bytes = text.as_bytes();
     let is_small = |byte: u8| byte.is_ascii_lowercase();
     let joints =
         (1..bytes.len()).filter(move |at| bytes[*at].is_ascii_uppercase() && is_small(bytes[at - 1]));
     joints.filter_map(move |joint| {
-        let start = run_start(bytes, joint, MAX_LETTERS, is_small).checked_sub(1)?;
+        let small = run_start(bytes, joint, MAX_LETTERS, is_small);
+        let start = small - usize::from(bytes[..small].last().is_some_and(u8::is_ascii_uppercase));
         let end = run_end(bytes, joint + 1, is_small);
         let is_whole = !is_letter_at(bytes, end) && (start == 0 || !is_letter_at(bytes, start - 1));
-        (bytes[start].is_ascii_uppercase() && is_whole).then_some([start..joint, joint..end])
+        is_whole.then_some([start..joint, joint..end])
     })
 }
 
@@ -52,16 +53,35 @@ pub fn pairs(text: &str) -> impl Iterator<Item = [Range<usize>; 2]> {
     })
 }
 
-/// Returns what is a surname, if the words in lower case are logins with an initial: `atrewin`, `trewina`.
+/// Returns what is a surname, if the words of ASCII are logins with an initial: `atrewin`, `trewina`, `ATrewin`.
 pub fn beside_initials(text: &str) -> impl Iterator<Item = Range<usize>> {
     let may_be_login = |word: &Range<usize>| {
+        let written = &text[word.clone()];
+        let has_two_cases = written.contains(char::is_lowercase) && written[1..].contains(char::is_uppercase);
         word.len() > MIN_SURNAME_LETTERS
-            && (word.len() > MAX_DOUBTFUL_LETTERS || !is_in_sentence(text, word.start))
-            && !everyday::is_common_word(&text[word.clone()])
+            && (word.len() > MAX_DOUBTFUL_LETTERS || has_two_cases || !is_in_sentence(text, word.start))
+            && !everyday::is_common_word(written)
+            && !everyday::is_everyday(written)
     };
     lower_case_words(text)
+        .chain(words_with_inner_capitals(text))
         .filter(may_be_login)
         .flat_map(|word| [word.start + 1..word.end, word.start..word.end - 1])
+}
+
+/// Returns the words of ASCII whose first letter is a capital, and the second or the last too.
+fn words_with_inner_capitals(text: &str) -> impl Iterator<Item = Range<usize>> {
+    let bytes = text.as_bytes();
+    let begins_word =
+        move |at: &usize| bytes[*at].is_ascii_uppercase() && (*at == 0 || !is_letter_at(bytes, at - 1));
+    let words = (0..bytes.len())
+        .filter(begins_word)
+        .map(|start| start..run_end(bytes, start, |byte| byte.is_ascii_alphabetic()));
+    words.filter(|word| {
+        matches!(bytes[word.clone()], [_, b'A'..=b'Z', ..] | [_, .., b'A'..=b'Z'])
+            && word.len() <= MAX_LETTERS
+            && !text[word.end..].starts_with(char::is_alphabetic)
+    })
 }
 
 /// Returns a full name, or else a name and the word before it, as an initial and a surname in lower case: `atrewin`.

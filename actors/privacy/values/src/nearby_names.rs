@@ -114,7 +114,9 @@ pub fn name_of_entry(text: &str, address: Range<usize>) -> Option<Range<usize>> 
         let is_first = lines.next().is_none_or(|line| !line.contains(char::is_alphanumeric));
         is_first.then(|| margins::content(above, true))?
     } else {
-        own.trim_end().strip_suffix(['(', '-', '–', '—'])?
+        let label =
+            own.rfind([',', '–', '—', '(']).or(own.rfind("- ")).filter(|at| is_address_label(&own[*at..]));
+        label.map(|at| &own[..at]).or(own.trim_end().strip_suffix(['(', '-', '–', '—']))?
     };
     let name = named_lines::without_marks(line).trim_end_matches([' ', '*', '\r']);
     let start = name.as_ptr().addr() - text.as_ptr().addr();
@@ -137,7 +139,7 @@ pub fn names_near(text: &str, address: Range<usize>) -> Vec<Range<usize>> {
             let is_next_line = |(end, margin): (&str, &str)| {
                 end.trim_ascii().is_empty() && margins::content(margin, true).is_empty()
             };
-            LEADS.contains(&gap) || gap.split_once('\n').is_some_and(is_next_line)
+            LEADS.contains(&gap) || is_address_label(gap) || gap.split_once('\n').is_some_and(is_next_line)
         } else {
             TRAILS.contains(&text[address.end..name.start].trim_matches(' '))
         }
@@ -154,6 +156,12 @@ pub fn names_near(text: &str, address: Range<usize>) -> Vec<Range<usize>> {
         names.extend(name);
     }
     names
+}
+
+/// Returns whether a text is a label for an address, after a sign that sets it off: `, email:`.
+fn is_address_label(text: &str) -> bool {
+    let Some(label) = text.strip_prefix([',', '-', '–', '—', '(', '|']) else { return false };
+    is_among(&["email", "e-mail", "mail"], label.trim_matches([' ', ':']))
 }
 
 fn is_person(name: &str) -> bool {

@@ -149,10 +149,19 @@ pub fn are_recovery_codes(value: &str) -> bool {
 
 /// The same for a word that merely follows the word `password`, as the name of an algorithm or a type may: `Base64Encoded`.
 pub fn is_mixed_and_no_name(word: &str) -> bool {
+    is_mixed(word) && plausible::has_digit(word) && !names_algorithm(word)
+}
+
+/// Returns whether a word has a digit, and is neither short nor an algorithm's name: `hunter2`.
+pub fn is_numbered_word(word: &str) -> bool {
+    word.len() >= "hunter2".len() && plausible::has_digit(word) && !names_algorithm(word)
+}
+
+fn names_algorithm(word: &str) -> bool {
     const NAMES: [&str; 10] =
         ["base64", "sha", "md5", "aes", "pkcs", "utf", "x509", "pbkdf", "argon", "oauth"];
     let lower = word.to_ascii_lowercase();
-    is_mixed(word) && plausible::has_digit(word) && !NAMES.iter().any(|name| lower.contains(name))
+    NAMES.iter().any(|name| lower.contains(name))
 }
 
 /// Returns whether a word under `pass` or `pw` may be a password.

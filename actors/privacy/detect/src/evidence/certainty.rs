@@ -25,7 +25,18 @@ pub(super) fn form_of(hit: &Hit<'_>, leaf: &Leaf<'_>) -> Form {
     let before = &before[before.ceil_char_boundary(before.len().saturating_sub(COMMENT_BYTES))..];
     let line = before.rsplit('\n').next().unwrap_or_default().trim_start();
     let is_comment = ["#", "//", "/*", "* ", "-- ", "<!--"].iter().any(|mark| line.starts_with(mark));
-    if is_comment && is_word(&leaf.text[hit.start..hit.end]) { Form::Prose } else { leaf.form() }
+    let value = &leaf.text[hit.start..hit.end];
+    // `Password: Welcome1` is a line of a form, also amid a letter.
+    let is_field = || {
+        hit.data_type.name == "PASSWORD"
+            && value == leaf.text.trim_end()
+            && passwords::is_numbered_word(value)
+    };
+    match leaf.form() {
+        _ if is_comment && is_word(value) => Form::Prose,
+        Form::Prose if is_field() => Form::Data,
+        form => form,
+    }
 }
 
 /// Returns whether a value is letters with at most one short number, as the names of types and encodings are: `Base64urlUInt`.

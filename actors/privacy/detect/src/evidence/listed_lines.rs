@@ -6,11 +6,20 @@ use std::{
     ops::Range,
 };
 
+use aesp_data_types::keys::Keys;
 use aesp_decode::json::{Leaf, Step, Visitor};
+use aesp_records::Vocabulary;
 use aesp_scan::{Basis, Hit, rule_names};
 
 use super::Evidence;
 use crate::{Error, MAX_FINDINGS, labels::Labels, parts::Part};
+
+const DELIMITERS: [char; 4] = [',', ';', '\t', '|'];
+const MAX_HEADER_BYTES: usize = 1_024;
+/// How many names and values stand between the texts of two content blocks at most.
+const MAX_LEAVES_BETWEEN: usize = 8;
+/// A shorter piece of a key isn't sought elsewhere.
+const MIN_CERTAIN_BYTES: usize = 16;
 
 struct Line {
     leaf: usize,
@@ -21,21 +30,39 @@ struct Line {
     in_input: Range<usize>,
 }
 
-/// The latest strings of a list, of which all but the last end in a line break.
+/// The latest strings of a list that are lines or cells.
 #[derive(Default)]
 pub(super) struct ListedLines {
     text: String,
     lines: Vec<Line>,
     /// The place of the latest row, if the strings are cells.
     row: Option<usize>,
+    /// Whether the strings have lost their line breaks, as `splitlines()` leaves them.
+    is_split: bool,
+}
+
+/// Returns whether the first of some strings shows that they are the lines of a private key or a table.
+fn begins_lines(first: &str, keys: &Keys) -> bool {
+    let is_header = || {
+        first.len() <= MAX_HEADER_BYTES
+            && first.contains(DELIMITERS)
+            && first.split(DELIMITERS).any(|heading| keys.knows(heading.trim_matches([' ', '"'])))
+    };
+    first.starts_with("-----BEGIN ") || is_header()
 }
 
 impl Evidence<'_> {
     /// Notes a string if it is a line in a list.
     #[inline]
     pub(super) fn note_line(&mut self, string: &Leaf<'_>) -> Result<(), Error> {
-        let Some(Step::Index(index)) = string.path.map(|path| path.step) else { return Ok(()) };
-        match string.path.and_then(|path| path.parent).map(|parent| parent.step) {
+        let Some(path) = string.path else { return Ok(()) };
+        let index = match (path.step, path.parent.map(|parent| parent.step)) {
+            (Step::Index(index), _) => index,
+            // An SDK makes a content block of each string that a tool returns.
+            (Step::Name("text"), Some(Step::Index(block))) => return self.note_split_line(string, block),
+            (Step::Name(_), _) => return Ok(()),
+        };
+        match path.parent.map(|parent| parent.step) {
             Some(Step::Index(row)) if self.labels.is_empty() && !string.text.contains(['\n', '\t']) => {
                 self.note_cell(string, row, index)
             }
@@ -59,15 +86,35 @@ impl Evidence<'_> {
 
     fn note_item(&mut self, string: &Leaf<'_>, index: usize) -> Result<(), Error> {
         let precedes = |last: &Line| last.leaf + 1 == self.leaves && last.index + 1 == index;
-        let continues = self.listed.text.ends_with('\n') && self.listed.lines.last().is_some_and(precedes);
+        let is_open = self.listed.text.ends_with('\n') && !self.listed.is_split;
+        let continues = is_open && self.listed.lines.last().is_some_and(precedes);
         let content = string.text.trim_end_matches(['\n', '\r']);
         if !(continues || string.text.ends_with('\n')) || content.contains('\n') {
-            return Ok(());
+            return self.note_split_line(string, index);
         }
         if !continues {
             self.judge_lines()?;
         }
         self.add_line(string, index, content);
+        Ok(())
+    }
+
+    fn note_split_line(&mut self, string: &Leaf<'_>, index: usize) -> Result<(), Error> {
+        // An empty line isn't noted.
+        let precedes = |last: &Line| last.index < index && self.leaves - last.leaf <= MAX_LEAVES_BETWEEN;
+        let continues = self.listed.is_split && self.listed.lines.last().is_some_and(precedes);
+        let may_begin = || index == 0 || string.text.starts_with('-');
+        if !(continues || (may_begin() && begins_lines(string.text, &self.detector.rules.keys)))
+            || string.text.contains('\n')
+        {
+            return Ok(());
+        }
+        if !continues {
+            self.judge_lines()?;
+        }
+        self.listed.is_split = true;
+        self.add_line(string, index, string.text);
+        self.listed.text.push('\n');
         Ok(())
     }
 
@@ -95,7 +142,7 @@ impl Evidence<'_> {
 
     /// Adds what the noted lines show together. A hit is split at the ends of lines, so that masks keep the list's items.
     pub(super) fn judge_lines(&mut self) -> Result<(), Error> {
-        let ListedLines { text, lines, row } = take(&mut self.listed);
+        let ListedLines { text, lines, row, .. } = take(&mut self.listed);
         if lines.len() < 2 {
             return Ok(());
         }
@@ -118,7 +165,11 @@ impl Evidence<'_> {
                 if let Some(value) = decoded {
                     self.decoded.insert([line.leaf, start, end], value.into());
                 }
-                let placed = Hit { start, end, is_certain: hit.is_certain && is_whole, ..*hit };
+                let is_telling = is_whole
+                    || (hit.data_type.is_secret()
+                        && piece.len() >= MIN_CERTAIN_BYTES
+                        && !text[piece.clone()].contains(' '));
+                let placed = Hit { start, end, is_certain: hit.is_certain && is_telling, ..*hit };
                 self.keep(line.leaf, placed, decoded.unwrap_or(&text[piece]));
                 self.parts.extend(row.is_none().then(|| Part::line(line.in_input.clone())));
             }

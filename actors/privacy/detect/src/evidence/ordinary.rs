@@ -44,6 +44,8 @@ impl Ordinary {
     pub(super) fn of(name: &Name<'_>, text: &str) -> Option<Self> {
         let is_special = name.has_levels
             || name.uses.has(Uses::VALUE.and(Uses::TYPED).and(Uses::ITEMS))
+            // A content block's may be one of several lines.
+            || text == "text"
             || details::names_security_code(text);
         let mut shows = name.attribute | if name.uses.has(Uses::OF_THING) { THING } else { 0 };
         if name.key.rules.first().is_some_and(|rule| rule.data_type.identifies) {

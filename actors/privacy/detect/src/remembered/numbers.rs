@@ -6,7 +6,9 @@ use aesp_decode::words::{begins_word, run_end};
 use aesp_fingerprint::Groups;
 use aesp_values::dates::Date;
 
-use super::{DATE_OF_BIRTH, Index, LOCKED_BYTES, Remembered};
+use super::{DATE_OF_BIRTH, Index, LOCKED_BYTES, Remembered, Value};
+
+const MAX_PADDED_DIGITS: usize = 20;
 
 impl Remembered {
     /// Reports the longest number at each group of digits, with the name of its type.
@@ -34,7 +36,7 @@ impl Remembered {
                     longest = Some((range, index.values[loose]));
                 }
             }
-            if let Some((range, value)) = longest {
+            if let Some((range, value)) = longest.or_else(|| self.after_prefix(&index, text, start..at)) {
                 found(range, &index.type_names[value.data_type]);
             } else if has_births
                 && let Some(date) = Date::around(text, start..at)
@@ -45,6 +47,26 @@ impl Remembered {
                 found(date.span, DATE_OF_BIRTH);
             }
         }
+    }
+
+    /// Finds a number in a run of digits that capitals or zeros precede: `MRN44881234`, `0044881234`.
+    fn after_prefix(&self, index: &Index, text: &str, run: Range<usize>) -> Option<(Range<usize>, Value)> {
+        let written = &text[run.clone()];
+        let follows_capitals = matches!(text.as_bytes()[..run.start], [.., b'A'..=b'Z', b'A'..=b'Z']);
+        let may_begin =
+            follows_capitals || (written.starts_with('0') && begins_word(text.as_bytes(), run.start));
+        if !may_begin || written.len() > MAX_PADDED_DIGITS || text[run.end..].starts_with(char::is_alphabetic)
+        {
+            return None;
+        }
+        let spellings = [written, written.trim_start_matches('0')];
+        let mut counted =
+            spellings.into_iter().filter(|digits| index.digit_counts & (1 << digits.len()) != 0);
+        let loose = counted.find_map(|digits| index.numbers.get(&self.key.step(0, digits)))?;
+        let value = index.values[loose];
+        // An order's or an invoice's number may have its day.
+        (index.type_names[value.data_type] != DATE_OF_BIRTH || text[..run.start].ends_with("DOB"))
+            .then_some((run, value))
     }
 
     /// Returns the hash of the date of birth that is the same day, in any order.

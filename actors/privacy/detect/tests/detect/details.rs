@@ -882,3 +882,26 @@ fn a_number_of_digits_alone_counts_under_a_heading_for_contacts() {
         "email,Emergency contact name and number\n«EMAIL_ADDRESS w@x.de»,«PERSON Emeka Nwosu» «PHONE_NUMBER 07700900459»\n",
     ]);
 }
+
+#[test]
+fn a_login_a_prefixed_number_and_a_letters_password_stay_hidden() {
+    let later = after("first_name,last_name,mrn\nMarit,Oldenkamp,44881234\nNorma,Gonzales,44881235\n");
+    assert_eq!(later("CORP\\MOldenkamp, MOLDENKAMP, OldenkampM"), "CORP\\M[PERSON], M[PERSON], [PERSON]M");
+    assert_eq!(later("by maritOldenkamp"), "by [PERSON][PERSON]");
+    assert_eq!(later("a { font-weight: normal; }"), "a { font-weight: normal; }");
+    assert_eq!(
+        later("see MRN44881234 and 0044881234"),
+        "see MRN[MEDICAL_RECORD_NUMBER] and [MEDICAL_RECORD_NUMBER]"
+    );
+    let later = after("Hi Bob,\n\nyour account is ready.\nPassword: Welcome1\n\nThanks\n");
+    assert_eq!(later("use Welcome1 to log in"), "use [PASSWORD] to log in");
+}
+
+#[test]
+fn a_key_may_end_with_a_dates_format_and_a_name_may_precede_a_label() {
+    check_texts(&[
+        "dob_yyyymmdd,birth_date_mm_dd_yyyy,ship_yyyymmdd\n«DATE_OF_BIRTH 19901130»,«DATE_OF_BIRTH 11301991»,20260102\n",
+        "«PERSON Sarah Jones», email: «EMAIL_ADDRESS s1@example.org»\n",
+        "- «PERSON Marit Oldenkamp» – email: «EMAIL_ADDRESS m7@example.org»\n- «PERSON Tiberiu Vlaicu» – email: «EMAIL_ADDRESS t9@example.org»\n- «PERSON Sindre Haugland» – email: «EMAIL_ADDRESS s2@example.org»\n",
+    ]);
+}

@@ -87,6 +87,7 @@ mod signs_in_headings;
 mod spaced_rows;
 mod sparse_tables;
 mod split_keys;
+mod split_lines;
 mod statement_logs;
 mod structures;
 mod tenants;

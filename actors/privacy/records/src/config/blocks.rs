@@ -105,6 +105,14 @@ impl<'t, 'r> Blocks<'t, 'r> {
         })
     }
 
+    /// Returns whether a key is somebody's name, so that its line is about her alone: `Ann Trew: 020 7946 0958`.
+    fn is_persons(&self, key: &str) -> bool {
+        key.starts_with(char::is_uppercase)
+            && key.contains(' ')
+            && self.vocabulary.is_name(key)
+            && !self.vocabulary.knows(key)
+    }
+
     fn is_spaced(&self, record: &Record<'_>) -> bool {
         self.spaced_key.is_some() && record.first_key == self.spaced_key
     }
@@ -130,7 +138,11 @@ impl<'t, 'r> Blocks<'t, 'r> {
         if self.stack.last().is_some_and(|block| (1..=line.indent).contains(&block.column)) {
             self.gap = Gap::None;
         }
-        if self.gap == Gap::None {
+        let is_about_other =
+            |record: &Record<'_>| line.indent <= record.indent && self.is_persons(record.last_key);
+        if self.innermost().is_some_and(is_about_other) {
+            self.close_record();
+        } else if self.gap == Gap::None {
             self.end = self.end.max(line.end);
         } else {
             self.gap = Gap::Paragraph;
@@ -185,6 +197,8 @@ impl<'t, 'r> Blocks<'t, 'r> {
                 || record.first_key.is_some_and(|first| counts_on(first, record.last_key, key));
             if (is_root && is_apart && !is_in_item)
                 || begins_item
+                || (line.indent == record.indent
+                    && [record.last_key, key].into_iter().any(|key| self.is_persons(key)))
                 || (repeats && !(is_in_item && record.last_key == key))
             {
                 self.close_record();
