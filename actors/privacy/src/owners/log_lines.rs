@@ -37,7 +37,7 @@ fn follows_equals(raw: &[u8], finding: &Finding) -> bool {
 
 fn share_line(raw: &[u8], earlier: &Finding, later: &Finding) -> bool {
     let gap = raw.get(earlier.span.end..later.span.start).filter(|gap| gap.len() <= MAX_GAP_BYTES);
-    let has_break = |gap: &[u8]| gap.windows(2).any(|pair| pair == b"\\n");
+    let has_break = |gap: &[u8]| gap.windows(2).any(|pair| matches!(pair, b"\\n" | b"</"));
     earlier.pointer == later.pointer && gap.is_some_and(|gap| !has_break(gap) && !parts_siblings(gap))
 }
 

@@ -186,6 +186,9 @@ async fn the_next_element_or_object_in_her_line_is_another_person() {
         format!(
             "<ul><li>last_name: Byron, email: {ADA}</li><li>last_name: Quennell, dob: 1975-11-02</li></ul>"
         ),
+        format!(
+            r#"<all><person email="{ADA}"><surname>Byron</surname></person><person><surname>Quennell</surname><dob>1975-11-02</dob></person></all>"#
+        ),
         format!("[Row(email='{ADA}', dob='1981-03-14'), Row(last_name='Quennell', dob='1975-11-02')]"),
     ] {
         assert_eq!(left_after_her_erasure(&line).await, ["1975-11-02", "Quennell"], "{line}");

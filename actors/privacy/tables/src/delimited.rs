@@ -26,7 +26,13 @@ const UNIT_SEPARATOR: u8 = 0x1f;
 /// How many line breaks a row may hold until the header is accepted.
 const MAX_SAMPLE_BREAKS: usize = 16;
 
+/// With the empty rows between them.
+const MAX_LINES_BELOW_TITLE: usize = 3;
+
 pub(super) fn read<'t>(candidate: &Candidate<'t, '_>) -> Option<Table<'t>> {
+    if is_title_above_header(candidate) {
+        return None;
+    }
     let mut line = candidate.line.text.trim_ascii();
     if line.starts_with('"') && !line[1..].contains('"') {
         // The first heading has a line break.
@@ -161,6 +167,24 @@ fn has_row_names(table: &Table<'_>, header: &str) -> bool {
     } else {
         header.starts_with('"') && !corner.is_empty()
     }
+}
+
+/// Returns whether a line is a title with empty cells, above a row of three headings or more. Read as the header, it would make
+/// the rows below it a form's labels and values.
+fn is_title_above_header(candidate: &Candidate<'_, '_>) -> bool {
+    let line = candidate.line.text;
+    let Some(delimiter) = line.chars().next_back().filter(|last| matches!(last, ',' | ';' | '\t')) else {
+        return false;
+    };
+    let title = line.trim_end_matches(delimiter);
+    if title.contains(delimiter) || shape::is_key(title, candidate.vocabulary) {
+        return false;
+    }
+    let mut below = candidate.rest.clone().take(MAX_LINES_BELOW_TITLE).map(|line| line.text);
+    let Some(header) = below.find(|line| !line.trim_matches(delimiter).is_empty()) else { return false };
+    let is_heading =
+        |cell: &str| shape::is_label(cell) && !cell.ends_with(':') && !cell.contains(char::is_numeric);
+    header.split(delimiter).count() > 2 && header.split(delimiter).all(is_heading)
 }
 
 /// Rejects sentences and lists in source code, before anything is allocated.

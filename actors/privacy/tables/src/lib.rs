@@ -95,9 +95,18 @@ impl<'t> Candidate<'t, '_> {
         if may_be_wider { spaced::read(self).or(Some(single)) } else { Some(single) }
     }
 
+    /// Returns whether the line before is a title with the empty cells that a spreadsheet saves, or Excel's `sep=,`.
+    fn follows_padded_title(&self) -> bool {
+        let Some(title) = self.previous.strip_suffix(',') else { return false };
+        let is_flush = !self.line.text.starts_with([' ', '\t']) && !self.line.text.contains(", ");
+        title.ends_with(',')
+            || title == "sep="
+            || (is_flush && !title.contains([',', '(', '=', '"', '\'', '_']))
+    }
+
     /// Returns whether the line before leaves a list or a statement of source code open.
     fn continues_code(&self) -> bool {
-        self.previous.ends_with(['(', '[', '{', ',', '\\'])
+        (self.previous.ends_with(['(', '[', '{', ',', '\\']) && !self.follows_padded_title())
             || self.previous.ends_with(" =")
             || shape::is_keyword(self.previous)
     }

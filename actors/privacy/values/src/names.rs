@@ -199,7 +199,8 @@ pub fn is_surname_under(key: &str, value: &str) -> bool {
 
 /// Returns whether such a word needs no person's record: its key is never a firm's, or it is a common given name.
 pub fn is_surely_name_under(key: &str, value: &str) -> bool {
-    is_among(&["patient", "student", "passenger"], key) || given_names::has_given_name(value)
+    let is_of_people = is_among(&["employee", "guest"], key) && !everyday::is_common_word(value);
+    is_of_people || is_among(&["patient", "student", "passenger"], key) || given_names::has_given_name(value)
 }
 
 /// Returns whether a word that spells a name in another letter case is likely to be that name: it is in capitals, all of a cell, a step of

@@ -73,6 +73,7 @@ pub(super) fn is_caption(keys: &Keys, key: Key<'_>, name: &str, value: &str, for
             || (rule.row.name == "PERSON"
                 && name_forms::is_caption(keys, name, value)
                 && !keys.is_alias(name))
+            || (rule.row.name == "PERSON" && is_service_login(name, value))
             || is_footer(label)
             || is_currency(name, value)
             || is_complaint(value);
@@ -159,4 +160,11 @@ fn is_message(keys: &Keys, rule: &Rule, value: &str) -> bool {
     // Only a secret's field is sought inside words, since a person's name may have the character for "surname".
     let ends_word = |sign: char| !sign.is_alphanumeric() || (is_unspaced(sign) && rule.data_type.is_secret());
     value.match_indices(ends_word).any(|(end, _)| mentions(end)) || mentions(value.len())
+}
+
+/// Returns whether a value under a key such as `user_name` is an account that systems come with.
+fn is_service_login(key: &str, value: &str) -> bool {
+    const LOGINS: [&str; 10] =
+        ["root", "sa", "postgres", "mysql", "oracle", "ubuntu", "ec2-user", "www-data", "elastic", "nobody"];
+    LOGINS.contains(&value) && words(key).any(|word| word.eq_ignore_ascii_case("user"))
 }

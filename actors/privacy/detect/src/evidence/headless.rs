@@ -161,7 +161,9 @@ fn is_name(value: &str) -> bool {
 /// In a column of names, one may be in lower case.
 fn is_among_names(value: &str) -> bool {
     let is_word = || value.len() > 2 && value.chars().all(char::is_lowercase) && plausible::present(value);
-    is_name(value) || (is_word() && !everyday::is_stand_in(value))
+    // `Catherine ""Carrie"" Johnston`
+    let has_nickname = || value.contains('"') && is_name(&value.replace('"', ""));
+    is_name(value) || has_nickname() || (is_word() && !everyday::is_stand_in(value))
 }
 
 fn is_amount(value: &str) -> bool {
@@ -189,6 +191,11 @@ impl Row {
         self.identifier.is_none() && self.cells.iter().all(is_heading)
     }
 
+    /// Returns whether it has at most a first cell, as a spreadsheet saves a title.
+    fn is_padded_title(&self) -> bool {
+        self.identifier.is_none() && self.cells.len() > 1 && self.cells[1..].iter().all(Range::is_empty)
+    }
+
     fn is_rule(&self, text: &str) -> bool {
         let texts = || self.cells.iter().map(|cell| &text[cell.clone()]);
         texts().all(|cell| cell.trim_matches(['-', ':']).is_empty())
@@ -204,13 +211,17 @@ impl<'t> Table<'t> {
     fn new(text: &'t str, found: HeadlessTable, identifiers: &[Hit<'_>], keyed_ends: &[usize]) -> Self {
         let mut rows: Vec<_> =
             found.rows.into_iter().map(|cells| Row::new(text, cells, identifiers)).collect();
+        let titles = rows.iter().take_while(|row| row.is_padded_title()).count();
+        let has_name = |row: &Row| row.cells.iter().any(|cell| is_given(&text[cell.clone()]));
+        if rows.get(titles).is_some_and(|row| row.may_be_header(text) && !has_name(row)) {
+            rows.drain(..titles);
+        }
         let heads =
             |next: &Row| next.is_rule(text) || (next.has_keys(keyed_ends) && !rows[0].has_keys(keyed_ends));
         let has_header =
             rows[0].may_be_header(text) || (rows[0].identifier.is_none() && rows.get(1).is_some_and(heads));
         rows.drain(..usize::from(has_header));
         rows.retain(|row| !row.is_rule(text));
-        let has_name = |row: &Row| row.cells.iter().any(|cell| is_given(&text[cell.clone()]));
         let has_contacts = || {
             (rows.len() >= MIN_DISTINCT_ROWS || rows[0].cells.len() > 2)
                 && rows.iter().all(|row| row.mailbox.is_some())

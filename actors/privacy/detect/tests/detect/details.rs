@@ -905,3 +905,13 @@ fn a_key_may_end_with_a_dates_format_and_a_name_may_precede_a_label() {
         "- «PERSON Marit Oldenkamp» – email: «EMAIL_ADDRESS m7@example.org»\n- «PERSON Tiberiu Vlaicu» – email: «EMAIL_ADDRESS t9@example.org»\n- «PERSON Sindre Haugland» – email: «EMAIL_ADDRESS s2@example.org»\n",
     ]);
 }
+
+#[test]
+fn an_employee_a_named_cell_and_a_nickname_are_names_and_a_services_login_is_none() {
+    check_texts(&[
+        "Date,Employee,Hours\n2026-01-01,«PERSON Sarah»,8\n2026-01-01,«PERSON Radoslav»,8\n",
+        "<Row><Cell Name=\"LastName\">«PERSON Okonkwo»</Cell><Cell Name=\"DOB\">«DATE_OF_BIRTH 1980-01-02»</Cell></Row>",
+        "1,«PERSON Mary Jones»,female\n2,\"«PERSON Catherine \"\"Carrie\"\" Johnston»\",female\n3,«PERSON John Smith»,male\n4,«PERSON Peter Brown»,male",
+        "user_name: postgres\nhost: db\n",
+    ]);
+}

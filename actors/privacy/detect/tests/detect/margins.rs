@@ -184,3 +184,17 @@ fn a_repeated_margin_is_no_part_of_the_first_cell() {
         "import pandas as pd\n\n{\"columns\": [\"id\", \"last_name\"],\n\"rows\": [\n[1, \"«PERSON Oldenkamp»\"]\n]}\n",
     ]);
 }
+
+#[test]
+fn a_title_with_empty_cells_changes_no_finding() {
+    check_texts(&[
+        "Logins,,\nSite,Username,Password\nbank,jd,«PASSWORD lemontree»\nshop,x,«PASSWORD sunshine»\n",
+        ",,\nSite,Username,Password\nbank,jd,«PASSWORD lemontree»\nshop,x,«PASSWORD sunshine»\n",
+        "sep=,\nSite,Username,Password\nbank,jd,«PASSWORD lemontree»\nshop,x,«PASSWORD sunshine»\n",
+        "Logins,,\n,,\nSite,Username,Password\nbank,jd,«PASSWORD lemontree»\nshop,x,«PASSWORD sunshine»\n",
+        "Team,,\n«PERSON John Smith»,Sales,Leeds\n«PERSON Mary Jones»,Support,York\n",
+        "Logins,\nSite,Password\nbank,«PASSWORD lemontree»\nshop,«PASSWORD sunshine»\n",
+        "Timesheet,,\nEmployee,Project,Hours\n«PERSON John Smith»,Apollo,8\n«PERSON Mary Jones»,Gemini,7\n",
+        "Staff list,,,\n,,,\nEmployee,Dept,Start,Salary\n«PERSON John Smith»,IT,2020-01-01,20\n«PERSON Mary Jones»,HR,2020-01-01,200\n",
+    ]);
+}

@@ -40,7 +40,7 @@ const VALUES: [&str; 2] = ["value", "AttributeValue"];
 /// The elements whose children all stand for them.
 const WRAPPERS: [&str; 6] = ["value", "values", "array", "data", "list", "set"];
 /// Names that are keys, but say less than a label does.
-const GENERAL: [&str; 4] = ["member", "contact", "credential", "token"];
+const GENERAL: [&str; 5] = ["cell", "member", "contact", "credential", "token"];
 
 pub(super) fn read<'t>(writer: &mut Writer<'t, '_>, tree: &Tree<'t>) {
     let last = &tree.nodes[tree.nodes.len() - 1];
