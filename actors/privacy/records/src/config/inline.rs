@@ -194,5 +194,11 @@ fn ends_value(input: Input<'_, '_>, open: &Head<'_>, head: &Head<'_>) -> bool {
     let is_delimiter = |sign| matches!(sign, ' ' | '\t' | ',' | ';' | '|' | '&') || is_symbol(sign);
     before.ends_with(is_delimiter)
         || ["\\n", "\\r", "\\t", "<br>", "<br/>", "<br />"].iter().any(|escape| before.ends_with(escape))
-        || ["</li>", "</p>", "</div>"].iter().any(|tag| input.text[input.start..head.start].contains(tag))
+        || follows_end_tag(&input.text[input.start..head.start])
+}
+
+/// Returns whether an item or a paragraph of HTML ends shortly before a text does. Only its end is read, which keeps the time linear.
+fn follows_end_tag(before: &str) -> bool {
+    let near = &before[before.ceil_char_boundary(before.len().saturating_sub(ELEMENT_BYTES))..];
+    near.contains('<') && ["</li>", "</p>", "</div>"].iter().any(|tag| near.contains(tag))
 }
