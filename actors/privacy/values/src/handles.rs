@@ -27,15 +27,22 @@ pub fn joined_pairs(text: &str) -> impl Iterator<Item = [Range<usize>; 2]> {
     })
 }
 
-/// Returns the words of ASCII in lower case.
-fn lower_case_words(text: &str) -> impl Iterator<Item = Range<usize>> {
+/// Returns the words of ASCII whose first and later letters pass their tests.
+fn words(
+    text: &str,
+    is_first: fn(&u8) -> bool,
+    is_later: fn(&u8) -> bool,
+) -> impl Iterator<Item = Range<usize>> {
     let bytes = text.as_bytes();
-    let begins_word =
-        move |at: &usize| bytes[*at].is_ascii_lowercase() && (*at == 0 || !is_letter_at(bytes, at - 1));
-    let words = (0..bytes.len())
+    let begins_word = move |at: &usize| is_first(&bytes[*at]) && (*at == 0 || !is_letter_at(bytes, at - 1));
+    let runs = (0..bytes.len())
         .filter(begins_word)
-        .map(|start| start..run_end(bytes, start, |byte| byte.is_ascii_lowercase()));
-    words.filter(|word| word.len() <= MAX_LETTERS && !text[word.end..].starts_with(char::is_alphabetic))
+        .map(move |start| start..run_end(bytes, start, |byte| is_later(&byte)));
+    runs.filter(|word| word.len() <= MAX_LETTERS && !text[word.end..].starts_with(char::is_alphabetic))
+}
+
+fn lower_case_words(text: &str) -> impl Iterator<Item = Range<usize>> {
+    words(text, u8::is_ascii_lowercase, u8::is_ascii_lowercase)
 }
 
 fn is_in_sentence(text: &str, start: usize) -> bool {
@@ -71,17 +78,8 @@ pub fn beside_initials(text: &str) -> impl Iterator<Item = Range<usize>> {
 
 /// Returns the words of ASCII whose first letter is a capital, and the second or the last too.
 fn words_with_inner_capitals(text: &str) -> impl Iterator<Item = Range<usize>> {
-    let bytes = text.as_bytes();
-    let begins_word =
-        move |at: &usize| bytes[*at].is_ascii_uppercase() && (*at == 0 || !is_letter_at(bytes, at - 1));
-    let words = (0..bytes.len())
-        .filter(begins_word)
-        .map(|start| start..run_end(bytes, start, |byte| byte.is_ascii_alphabetic()));
-    words.filter(|word| {
-        matches!(bytes[word.clone()], [_, b'A'..=b'Z', ..] | [_, .., b'A'..=b'Z'])
-            && word.len() <= MAX_LETTERS
-            && !text[word.end..].starts_with(char::is_alphabetic)
-    })
+    words(text, u8::is_ascii_uppercase, u8::is_ascii_alphabetic)
+        .filter(|word| matches!(text.as_bytes()[word.clone()], [_, b'A'..=b'Z', ..] | [_, .., b'A'..=b'Z']))
 }
 
 /// Returns a full name, or else a name and the word before it, as an initial and a surname in lower case: `atrewin`.
