@@ -5,12 +5,12 @@
 
 use std::{cmp::Reverse, ops::Range};
 
-use ahash::AHashMap;
-
 /// A byte's low five bits don't depend on its case.
 const BYTE_VALUES: usize = 32;
 const ENDING_BYTES: usize = 4;
 const ENDINGS: usize = BYTE_VALUES.pow(ENDING_BYTES as u32);
+/// The endings of two bytes.
+const GROUPS: usize = BYTE_VALUES.pow(2);
 
 /// Returns the ending of a text that grows by a byte.
 #[inline]
@@ -18,13 +18,33 @@ fn extended(ending: usize, byte: u8) -> usize {
     (ending * BYTE_VALUES + usize::from(byte) % BYTE_VALUES) % ENDINGS
 }
 
+#[derive(Clone, Copy)]
+struct Literal {
+    index: usize,
+    text: &'static [u8],
+    ending: usize,
+    /// The bits of an ending that it fixes. Any bytes may stand before a literal that is shorter than an ending.
+    mask: usize,
+}
+
+impl Literal {
+    fn new(index: usize, text: &'static str) -> Self {
+        let mask = BYTE_VALUES.pow(text.len().min(ENDING_BYTES) as u32) - 1;
+        Self { index, text: text.as_bytes(), ending: text.bytes().fold(0, extended), mask }
+    }
+
+    /// Returns the endings below a limit that a text with this literal at its end may have.
+    fn endings(&self, limit: usize) -> impl Iterator<Item = usize> {
+        (self.ending % limit..limit).step_by(self.mask + 1)
+    }
+}
+
 /// The literals, with a filter by their endings.
 pub struct Literals {
-    texts: Vec<&'static str>,
     /// A bit for each ending that a literal has.
     endings: Vec<u64>,
-    /// The indices of the literals that have an ending, longest first.
-    by_ending: AHashMap<usize, Vec<usize>>,
+    /// The literals by their last two bytes, longest first.
+    groups: Vec<Vec<Literal>>,
 }
 
 impl Literals {
@@ -32,19 +52,16 @@ impl Literals {
     #[must_use]
     pub fn new(texts: Vec<&'static str>) -> Self {
         let mut endings = vec![0; ENDINGS / 64];
-        let mut by_ending = AHashMap::<usize, Vec<usize>>::new();
-        for (index, text) in texts.iter().enumerate() {
-            // Any bytes may stand before a literal that is shorter than an ending.
-            let step = BYTE_VALUES.pow(text.len().min(ENDING_BYTES) as u32);
-            for ending in (text.bytes().fold(0, extended)..ENDINGS).step_by(step) {
-                endings[ending / 64] |= 1 << (ending % 64);
-                by_ending.entry(ending).or_default().push(index);
-            }
+        let mut groups = vec![Vec::new(); GROUPS];
+        for (index, text) in texts.into_iter().enumerate() {
+            let literal = Literal::new(index, text);
+            literal.endings(ENDINGS).for_each(|ending| endings[ending / 64] |= 1 << (ending % 64));
+            literal.endings(GROUPS).for_each(|group| groups[group].push(literal));
         }
-        for indices in by_ending.values_mut() {
-            indices.sort_by_key(|index| Reverse(texts[*index].len()));
+        for group in &mut groups {
+            group.sort_by_key(|literal| Reverse(literal.text.len()));
         }
-        Self { texts, endings, by_ending }
+        Self { endings, groups }
     }
 
     /// Reports the index and the range of every match, in the order of their ends, and the longest first.
@@ -64,13 +81,12 @@ impl Literals {
     /// Reports the literals that end a text.
     #[cold]
     fn compare(&self, text: &[u8], ending: usize, found: &mut impl FnMut(usize, Range<usize>)) {
-        for index in self.by_ending.get(&ending).into_iter().flatten() {
-            let literal = self.texts[*index].as_bytes();
-            if let Some(start) = text.len().checked_sub(literal.len())
-                && text[start].eq_ignore_ascii_case(&literal[0])
-                && text[start..].eq_ignore_ascii_case(literal)
+        for literal in &self.groups[ending % GROUPS] {
+            if ending & literal.mask == literal.ending
+                && let Some(start) = text.len().checked_sub(literal.text.len())
+                && text[start..].eq_ignore_ascii_case(literal.text)
             {
-                found(*index, start..text.len());
+                found(literal.index, start..text.len());
             }
         }
     }

@@ -1,11 +1,9 @@
 //! Tells apart the people of a table whose records aren't its rows: a row for each id and field, or a column for each person.
 
-use std::{
-    collections::{HashMap, HashSet},
-    ops::Range,
-};
+use std::ops::Range;
 
 use aesp_data_types::rule::is_among;
+use ahash::{AHashMap, AHashSet};
 
 use crate::{Finding, hunks, one_person::Field};
 
@@ -114,9 +112,9 @@ impl Layout {
     }
 
     /// Returns the keys of the ids that join values of different types. A row's own id and a field's id never do.
-    fn keys_of_people(&self, findings: &[Finding]) -> HashSet<Option<u64>> {
-        let mut firsts = HashMap::<Id, &Finding>::new();
-        let mut keys = HashSet::from([None]);
+    fn keys_of_people(&self, findings: &[Finding]) -> AHashSet<Option<u64>> {
+        let mut firsts = AHashMap::<Id, &Finding>::new();
+        let mut keys = AHashSet::from([None]);
         for finding in findings {
             for mark in self.around(finding) {
                 let first = *firsts.entry(mark.id).or_insert(finding);
@@ -134,7 +132,7 @@ impl Layout {
             self.around(finding).map(|mark| mark.id).filter(|id| keys.contains(&id.key)).collect()
         };
         let mut next = findings.iter().map(|finding| finding.record).max().unwrap_or_default();
-        let mut people = HashMap::<u32, HashMap<Vec<Id>, u32>>::new();
+        let mut people = AHashMap::<u32, AHashMap<Vec<Id>, u32>>::new();
         for finding in findings.iter() {
             let ids = ids_of(finding);
             if !ids.is_empty() {

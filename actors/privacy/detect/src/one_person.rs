@@ -3,15 +3,11 @@
 //! Elsewhere the detector looks for signs of a second person, and misses those that it doesn't know. Here everything is such a sign but
 //! what is listed, so an unknown key or layout makes a record doubtful.
 
-use std::{
-    cmp::Reverse,
-    collections::{BTreeMap, HashMap, HashSet},
-    ops::Range,
-    sync::LazyLock,
-};
+use std::{cmp::Reverse, collections::BTreeMap, ops::Range, sync::LazyLock};
 
 use aesp_data_types::{keys::MAX_KEY_BYTES, rule::is_among};
 use aesp_values::key_words::next_word;
+use ahash::{AHashMap, AHashSet};
 
 use crate::{Finding, qualifier::hash};
 
@@ -21,7 +17,7 @@ const PLAIN_WORDS: &str = "first last middle full given family maiden display le
     bday born geboren seen address addresses street line city town postal post postcode zip zipcode house card cards credit iban bank account ip ssn social security \
     national tax passport vorname nachname geburtsdatum telefon adresse anschrift strasse straße plz ort voornaam achternaam naam \
     geboortedatum telefoon adres nom prenom prénom de naissance téléphone nombre apellido apellidos fecha nacimiento correo telefono teléfono";
-static PLAIN: LazyLock<HashSet<u32>> = LazyLock::new(|| PLAIN_WORDS.split(' ').map(hash).collect());
+static PLAIN: LazyLock<AHashSet<u32>> = LazyLock::new(|| PLAIN_WORDS.split(' ').map(hash).collect());
 const GIVEN_WORDS: [&str; 8] =
     ["first", "firstname", "middle", "given", "forename", "vorname", "voornaam", "prénom"];
 /// The keys of an address whose number counts lines, and not people.
@@ -120,7 +116,7 @@ pub(crate) fn assign(fields: Vec<Field>, findings: &mut [Finding]) {
         let holds_other_records = before(span.end).saturating_sub(before(span.start)) > own.len();
         !holds_other_records && own.len() <= MAX_VALUES && is_one_person(own)
     });
-    let certain: HashSet<u32> = records.into_keys().collect();
+    let certain: AHashSet<u32> = records.into_keys().collect();
     for finding in findings {
         finding.is_of_one_person = certain.contains(&finding.record);
     }
@@ -159,7 +155,7 @@ fn is_one_person(record: &[&Value<'_>]) -> bool {
         parties.entry(value.path.party).or_default().push(value);
     }
     let texts = |values: &[&Value<'_>]| {
-        values.iter().map(|value| value.finding.value.as_str()).collect::<HashSet<_>>().len()
+        values.iter().map(|value| value.finding.value.as_str()).collect::<AHashSet<_>>().len()
     };
     let all = texts(record);
     parties.values().any(|own| texts(own) == all && has_one_of_each(own) && has_one_name(own))
@@ -167,7 +163,7 @@ fn is_one_person(record: &[&Value<'_>]) -> bool {
 
 /// A name and a postal address have parts, each in a field of its own. So has a mobile number beside a fax.
 fn has_one_of_each(values: &[&Value<'_>]) -> bool {
-    let mut firsts = HashMap::new();
+    let mut firsts = AHashMap::new();
     values.iter().all(|value| {
         let data_type = value.finding.data_type.name.as_str();
         let part = matches!(data_type, "PERSON" | "LOCATION" | "PHONE_NUMBER").then_some(value.path.field);

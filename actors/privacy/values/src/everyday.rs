@@ -81,8 +81,8 @@ pub fn is_ordinary_phrase(value: &str) -> bool {
 
 /// Returns whether a word is a common one that hardly anybody has for a name.
 pub fn is_common_word(word: &str) -> bool {
-    static WORDS: LazyLock<AHashSet<&str>> = LazyLock::new(|| COMMON.split_ascii_whitespace().collect());
-    has(&WORDS, word) || is_business_word(word)
+    static WORDS: LazyLock<Words> = LazyLock::new(|| Words::of(COMMON.split_ascii_whitespace()));
+    WORDS.has(word) || is_business_word(word)
 }
 
 /// Returns whether one of several words is that of a team or a service: `Billing Worker`.
@@ -91,8 +91,8 @@ pub fn has_business_word(value: &str) -> bool {
 }
 
 fn is_business_word(word: &str) -> bool {
-    static WORDS: LazyLock<AHashSet<&str>> = LazyLock::new(|| BUSINESS.split_ascii_whitespace().collect());
-    has(&WORDS, word)
+    static WORDS: LazyLock<Words> = LazyLock::new(|| Words::of(BUSINESS.split_ascii_whitespace()));
+    WORDS.has(word)
 }
 
 /// Returns whether another occurrence of a value, in any later result, is likely to mean the same.
@@ -109,21 +109,34 @@ pub fn is_distinctive(value: &str) -> bool {
 
 /// Returns whether a value has only words such as those of `Deleted User`.
 pub fn is_stand_in(value: &str) -> bool {
-    static WORDS: LazyLock<AHashSet<&str>> = LazyLock::new(|| list(STAND_INS).collect());
-    value.split(' ').all(|word| has(&WORDS, word))
+    static WORDS: LazyLock<Words> = LazyLock::new(|| Words::of(list(STAND_INS)));
+    value.split(' ').all(|word| WORDS.has(word))
 }
 
 /// Returns whether a name is also an everyday word.
 pub fn is_everyday(value: &str) -> bool {
-    static WORDS: LazyLock<AHashSet<&str>> = LazyLock::new(|| list(EVERYDAY).collect());
-    has(&WORDS, value)
+    static WORDS: LazyLock<Words> = LazyLock::new(|| Words::of(list(EVERYDAY)));
+    WORDS.has(value)
 }
 
-/// Returns whether a list has a word, in any letter case.
-fn has(words: &AHashSet<&str>, word: &str) -> bool {
-    let mut buffer = [0; MAX_WORD_BYTES];
-    let Some(lower) = buffer.get_mut(..word.len()) else { return false };
-    lower.copy_from_slice(word.as_bytes());
-    lower.make_ascii_lowercase();
-    str::from_utf8(lower).is_ok_and(|lower| words.contains(lower))
+/// Words in lower case. They lie in the table itself, so a look-up follows no pointer.
+struct Words(AHashSet<[u8; MAX_WORD_BYTES]>);
+
+impl Words {
+    fn of(words: impl Iterator<Item = &'static str>) -> Self {
+        Self(words.filter_map(in_lower_case).collect())
+    }
+
+    /// Returns whether it has a word, in any letter case.
+    fn has(&self, word: &str) -> bool {
+        in_lower_case(word).is_some_and(|lower| self.0.contains(&lower))
+    }
+}
+
+/// Returns a word with spaces after it, unless it is too long for a list or ends in a space.
+fn in_lower_case(word: &str) -> Option<[u8; MAX_WORD_BYTES]> {
+    let mut padded = [b' '; MAX_WORD_BYTES];
+    padded.get_mut(..word.len())?.copy_from_slice(word.as_bytes());
+    padded.make_ascii_lowercase();
+    (!word.ends_with(' ')).then_some(padded)
 }

@@ -44,12 +44,12 @@ pub fn is_message(key: &str, value: &str) -> bool {
         [&VERDICTS[..], &VERBS, &BOUNDS, OTHER_WORDS].iter().any(|list| is_among(list, word))
             || words(key).any(|own| own.eq_ignore_ascii_case(word))
     };
-    if !value.contains(' ') {
+    let parts = || value.split(|sign: char| !sign.is_alphanumeric()).filter(|word| !word.is_empty());
+    if !value.contains(' ') || !parts().any(|word| is_among(&VERDICTS, word) || VERBS.contains(&word)) {
         return false;
     }
-    let mut has_verdict = false;
     let mut previous = "";
-    for word in value.split(|sign: char| !sign.is_alphanumeric()).filter(|word| !word.is_empty()) {
+    for word in parts() {
         let fits = if word.contains(char::is_numeric) {
             let is_limit = is_digits(word) && word.len() <= MAX_LIMIT_DIGITS && is_among(&BOUNDS, previous);
             is_limit || word == key
@@ -59,8 +59,7 @@ pub fn is_message(key: &str, value: &str) -> bool {
         if !fits {
             return false;
         }
-        has_verdict |= is_among(&VERDICTS, word) || VERBS.contains(&word);
         previous = word;
     }
-    has_verdict
+    true
 }

@@ -87,8 +87,9 @@ impl Keys {
 
     /// Reads a form's question that says what the answer is for: `Best number to reach you on`.
     fn before_purpose(&self, question: &str) -> Option<Key<'_>> {
-        let (head, purpose) =
-            question.split_at(PURPOSES.iter().filter_map(|purpose| question.find(purpose)).min()?);
+        let begins_purpose = |at: &usize| PURPOSES.iter().any(|purpose| question[*at..].starts_with(purpose));
+        let mut spaces = (0..question.len()).filter(|at| question.as_bytes()[*at] == b' ');
+        let (head, purpose) = question.split_at(spaces.find(begins_purpose)?);
         let is_for_calls = words(purpose).any(|word| is_among(&["reach", "contact", "call", "text"], word));
         let field = self.read_words(head.as_bytes());
         if field.rules.is_empty() && is_for_calls && words(head).last()?.eq_ignore_ascii_case("number") {

@@ -25,9 +25,9 @@ const FIELDS: [(&str, &str); 6] = [
 ];
 /// Repeated to make input that is slow to scan.
 #[rustfmt::skip]
-const SLOW: [&str; 18] = [
+const SLOW: [&str; 19] = [
     "1", "1 ", "4111 ", "+1 (", "a@", "a.a@a.", "a:", "://a:", "name:", "password='", "phone 1 ", "sk-", "eyJ-", "-----BEGIN PRIVATE KEY-----",
-    "<A_", "zip,name\n", "a\n", "{",
+    "<A_", "zip,name\n", "a\n", "{", "x/b=",
 ];
 
 fn scan(json: &str) -> Vec<Finding> {
