@@ -11,7 +11,7 @@ use std::{
     sync::{Arc, Mutex, MutexGuard, PoisonError},
 };
 
-use aesp_detect::{Finding, Fingerprint, Place, REMEMBERED, Remembered};
+use aesp_detect::{Finding, Fingerprint, KEY, Place, REMEMBERED, Remembered};
 use aesp_proto::{Error, PrincipalId};
 use serde::{Deserialize, Serialize};
 
@@ -158,11 +158,11 @@ impl Hidden {
 
     /// Gives a phone number that a text only mentions to the person whose record had it in another form.
     fn with_owners_of_number(&self, finding: &Finding, mut ownership: Ownership) -> Ownership {
-        let stands_alone = ownership.certain == 0 && ownership.all().len() == 1;
-        if stands_alone
+        let is_mentioned = ownership.certain == 0 && (ownership.all().len() == 1 || finding.rule != KEY);
+        if is_mentioned
             && finding.data_type.name == "PHONE_NUMBER"
             && let Some(earlier) = self.owners_of(&finding.value)
-            && !earlier.owners.contains(&ownership.all()[0])
+            && !ownership.all().iter().any(|subject| earlier.owners.contains(subject))
         {
             earlier.owners.into_iter().for_each(|owner| ownership.add_owner(owner));
         }

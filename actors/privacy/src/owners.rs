@@ -36,6 +36,7 @@ use std::{
 use aesp_detect::{Finding, Qualifier, REMEMBERED, REPEATED, with_covered};
 use aesp_proto::PrincipalId;
 use aesp_storage::TenantKeys;
+use aesp_values::mailbox::is_role_address;
 
 pub(crate) use self::{
     covers::covers_crowd,
@@ -79,6 +80,8 @@ pub(crate) struct Owners {
     shared: HashMap<u32, shared::Shared>,
     /// Of the records that have only the name of a person whom the session knows.
     named_earlier: HashMap<u32, earlier::Named>,
+    /// The addresses such as `support@`.
+    functions: HashSet<PrincipalId>,
     /// The identifiers of the person whom the call looked up.
     looked_up: Vec<PrincipalId>,
     /// Whether the document is about that person alone.
@@ -98,6 +101,11 @@ impl Owners {
         let people = count_people(&parties);
         let is_answer = is_answer_to(look_up, &parties);
         let mut owners = Self { looked_up: look_up.subjects.clone(), is_answer, ..Self::default() };
+        let members = parties.iter().flat_map(|party| &party.members);
+        owners.functions = members
+            .filter(|member| is_of_function(member.finding))
+            .filter_map(|member| member.identifier)
+            .collect();
         let mut main: Option<&Party<'_>> = None;
         for party in &parties {
             if party.is_main {
@@ -166,6 +174,13 @@ impl Owners {
         self.values.get(&FindingKey::of(finding)).cloned().unwrap_or_default()
     }
 
+    /// Returns whether a value only stands near an address such as `support@`, and has no other owner.
+    pub(crate) fn is_beside_function(&self, finding: &Finding, ownership: &Ownership) -> bool {
+        let is_function = |owner: &PrincipalId| self.functions.contains(owner);
+        let is_doubtful = ownership.certain == 0 && !ownership.owners.is_empty();
+        is_doubtful && !finding.data_type.identifies && ownership.owners.iter().all(is_function)
+    }
+
     /// Notes the records that have no mail address, but a full name that an earlier result had.
     pub(crate) fn add_earlier(&mut self, findings: &[Finding], earlier: &impl Earlier) {
         self.named_earlier = earlier::by_name(findings, self, earlier);
@@ -182,7 +197,9 @@ impl Owners {
         if ownership == Ownership::default() {
             return named.ownership.clone();
         }
-        if named.is_confirmed && !finding.data_type.identifies {
+        if (named.is_confirmed && !finding.data_type.identifies)
+            || self.is_beside_function(finding, &ownership)
+        {
             named.ownership.owners.iter().for_each(|owner| ownership.add_owner(*owner));
         }
         ownership
@@ -460,6 +477,11 @@ fn has_one_name_in_fields(members: &[Member<'_>]) -> bool {
 
 fn is_address(finding: &Finding) -> bool {
     finding.data_type.name == "EMAIL_ADDRESS"
+}
+
+/// Returns whether a finding is an address such as `support@`, which shows no person.
+fn is_of_function(finding: &Finding) -> bool {
+    is_address(finding) && is_role_address(&finding.value)
 }
 
 /// Returns whether a value follows a word, as in "referred by …", and so is not the value of a field.

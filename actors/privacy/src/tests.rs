@@ -21,6 +21,7 @@ mod encodings;
 mod erasure;
 mod hidden_values;
 mod holds;
+mod later_mentions;
 mod look_up;
 mod nested;
 mod people;

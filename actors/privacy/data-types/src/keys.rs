@@ -21,6 +21,7 @@ use self::{
     normalised::Normalised,
     trie::{Trie, is_separator},
 };
+use crate::operators;
 
 /// How much of a key's end is read.
 pub const MAX_KEY_BYTES: usize = 64;
@@ -179,7 +180,7 @@ impl Keys {
     }
 
     fn read_name(&self, key: &[u8]) -> Key<'_> {
-        let key = copies::original(key);
+        let key = copies::original(operators::filtered_field(key).unwrap_or(key));
         let tail = &key[key.len().saturating_sub(MAX_KEY_BYTES)..];
         if !may_fold(tail) {
             return self.read_normalised(tail);

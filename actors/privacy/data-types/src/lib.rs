@@ -12,6 +12,7 @@ pub mod literals;
 pub mod locales;
 pub mod member_names;
 pub mod name_forms;
+pub mod operators;
 pub mod prose;
 pub mod rule;
 pub mod tables;

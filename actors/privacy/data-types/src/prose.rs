@@ -41,6 +41,9 @@ fn plain_value<'t>(key: Key<'_>, text: &'t str) -> &'t str {
     if expects_name && let Some(name) = inverted_name(text) {
         return name;
     }
+    if expects_name && given_names::is_lower_case_name(text) {
+        return text;
+    }
     if expects_name && key.is_certain && names::fills_line(text) {
         return text;
     }

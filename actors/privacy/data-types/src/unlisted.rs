@@ -3,8 +3,13 @@
 //! Products and places are capitalised too. So besides an identifier in its record, a value needs a key that asks for a name, a common given
 //! name, or a mail address that spells it. Without an identifier, most of its column needs common given names.
 
+use aesp_records::Form;
 use aesp_values::{
-    everyday, given_names::has_given_name, key_nouns, key_words::next_word, names, places, plausible,
+    everyday,
+    given_names::{has_given_name, is_lower_case_name},
+    key_nouns,
+    key_words::next_word,
+    names, places, plausible,
 };
 
 use crate::{
@@ -61,9 +66,19 @@ pub fn may_be_name(value: &str) -> bool {
 /// Returns whether a value may be a name that somebody typed without capitals.
 #[inline]
 pub fn may_be_lower_case_name(key: &str, value: &str) -> bool {
+    value.starts_with(char::is_lowercase) && has_word(key, "name") && has_words_of_name(value)
+}
+
+/// Returns the same for a full name under a role such as `patient`.
+pub fn may_be_typed_in_lower_case(value: &str, form: Form) -> bool {
+    let is_full =
+        value.starts_with(char::is_lowercase) && (2..=MAX_WORDS).contains(&value.split(' ').count());
+    let is_common = || is_lower_case_name(value) && plausible::name(value);
+    is_full && form != Form::Literal && (is_common() || (form == Form::Data && has_words_of_name(value)))
+}
+
+fn has_words_of_name(value: &str) -> bool {
     value.len() <= MAX_BYTES
-        && value.starts_with(char::is_lowercase)
-        && has_word(key, "name")
         && value.chars().all(|sign| sign.is_alphabetic() || " -'".contains(sign))
         && plausible::name(value)
         && !value.split(' ').any(|word| everyday::is_common_word(word) || everyday::is_stand_in(word))

@@ -8,6 +8,7 @@ use std::collections::{BTreeMap, BTreeSet, HashSet};
 use aesp_detect::Detector;
 use aesp_proto::{PrincipalId, SessionId, v1::SubjectOmission};
 use aesp_storage::TenantKeys;
+use aesp_values::mailbox::is_role_address;
 
 use super::copies::{Reason, Reversible, Values, identifier_of, unspelled};
 use crate::tokens::OpenToken;
@@ -100,6 +101,11 @@ impl<'a> Survey<'a> {
     }
 
     pub(super) fn add(&mut self, token: &OpenToken) {
+        // The `support@` below a letter shows no person.
+        if token.ownership.certain == 0 && token.data_type == "EMAIL_ADDRESS" && is_role_address(&token.value)
+        {
+            return;
+        }
         let identifier = identifier_of(self.keys, token);
         if self.values.subject_type.as_deref().unwrap_or("EMAIL_ADDRESS") == token.data_type {
             self.other_people.extend(identifier.filter(|one| !self.identifiers.contains(one)));

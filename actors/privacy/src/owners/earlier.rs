@@ -1,4 +1,4 @@
-//! Links a record without a mail address to the person who had its full name, or its number and date of birth, in an earlier result. Pure.
+//! Links a record to the person who had its full name, or its date of birth with its name or number, in an earlier result. Pure.
 
 use std::collections::HashMap;
 
@@ -6,10 +6,12 @@ use aesp_detect::{Finding, REMEMBERED};
 use aesp_proto::PrincipalId;
 use aesp_values::names;
 
-use super::{NAME_PARTS, Owners, Ownership, is_address};
+use super::{NAME_PARTS, Owners, Ownership, is_address, is_of_function};
 
 /// How many lines of a postal address are compared.
 const MAX_PLACES: usize = 8;
+/// A record with more names isn't about one person.
+const MAX_NAMES: usize = 8;
 
 /// Knows whose the values of earlier results are.
 pub(crate) trait Earlier {
@@ -31,6 +33,8 @@ pub(super) struct Named {
 struct Record<'a> {
     /// The parts of its name, in order.
     name: Vec<&'a Finding>,
+    /// Its first names of any kind, also those that it only mentions.
+    all_names: Vec<&'a str>,
     places: Vec<&'a str>,
     birth_date: Option<&'a str>,
     /// The first one.
@@ -42,6 +46,12 @@ struct Record<'a> {
 
 impl<'a> Record<'a> {
     fn add(&mut self, finding: &'a Finding, owners: &Owners) {
+        if is_of_function(finding) {
+            return;
+        }
+        if finding.data_type.name == "PERSON" && self.all_names.len() <= MAX_NAMES {
+            self.all_names.push(&finding.value);
+        }
         if finding.data_type.identifies && self.identifier.is_none() {
             self.identifier = Some(&finding.value);
             self.subjects = owners.of(finding).owners;
@@ -90,6 +100,19 @@ impl<'a> Record<'a> {
         self.subjects.iter().any(|subject| earlier.owners.contains(subject))
     }
 
+    /// Whoever's identifier stands beside her date of birth and no name but hers, the record is about her.
+    fn with_her_birth_date(&self, earlier: &impl Earlier) -> Option<Named> {
+        if !(1..=MAX_NAMES).contains(&self.all_names.len()) {
+            return None;
+        }
+        let mut ownership = earlier.owners_of(self.birth_date?)?;
+        for name in &self.all_names {
+            let bearers = earlier.owners_of(name)?.owners;
+            ownership.owners.retain(|owner| bearers.contains(owner));
+        }
+        (!ownership.owners.is_empty()).then_some(Named { ownership, is_confirmed: true })
+    }
+
     /// A household shares its phone number, but not a date of birth.
     fn with_her_number(&self, earlier: &impl Earlier) -> Option<Named> {
         if self.has_mail_address {
@@ -111,6 +134,9 @@ pub(super) fn by_name(findings: &[Finding], owners: &Owners, earlier: &impl Earl
     for finding in findings.iter().filter(|finding| !finding.is_third_party) {
         records.entry(finding.record).or_default().add(finding, owners);
     }
-    let person = |record: &Record<'_>| record.named(earlier).or_else(|| record.with_her_number(earlier));
+    let person = |record: &Record<'_>| {
+        let by_number = || record.with_her_number(earlier);
+        record.with_her_birth_date(earlier).or_else(|| record.named(earlier)).or_else(by_number)
+    };
     records.iter().filter_map(|(number, record)| Some((*number, person(record)?))).collect()
 }

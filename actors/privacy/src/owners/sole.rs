@@ -3,9 +3,10 @@
 use std::collections::{HashMap, HashSet};
 
 use aesp_detect::{REMEMBERED, TOKEN};
-use aesp_values::mailbox::is_role_address;
 
-use super::{FindingKey, MAX_OF_ONE, Member, Ownership, Party, Shape, is_address, is_mention};
+use super::{
+    FindingKey, MAX_OF_ONE, Member, Ownership, Party, Shape, is_address, is_mention, is_of_function,
+};
 
 /// Makes a document's only subject a doubtful owner of the values in its other records.
 pub(super) fn link(values: &mut HashMap<FindingKey, Ownership>, raw: &[u8], parties: &[Party<'_>]) {
@@ -43,8 +44,7 @@ fn only_identifier<'a>(raw: &[u8], parties: &[Party<'a>]) -> Option<Member<'a>> 
     let members = parties.iter().filter(|party| party.is_main).flat_map(|party| &party.members);
     let identifiers = members.filter(|member| member.identifier.is_some());
     let has_address = identifiers.clone().any(|member| is_address(member.finding));
-    let is_personal =
-        |member: &&Member<'_>| is_address(member.finding) && !is_role_address(&member.finding.value);
+    let is_personal = |member: &&Member<'_>| is_address(member.finding) && !is_of_function(member.finding);
     let mut candidates = identifiers.filter(|member| !has_address || is_personal(member));
     let first = candidates.clone().next()?;
     if candidates.clone().any(|member| member.identifier != first.identifier) {

@@ -363,14 +363,18 @@ async fn a_value_that_a_text_has_by_chance_stays() {
 }
 
 #[tokio::test]
-async fn an_erasure_reaches_her_other_spellings_beside_her_own_account() {
-    for (iban, is_hers) in [("NL91 ABNA 0417 1643 00", true), ("DE02120300000000202051", false)] {
+async fn an_erasure_reaches_her_other_spellings_beside_her_account_or_date_of_birth() {
+    for (iban, dob, is_hers) in [
+        ("NL91 ABNA 0417 1643 00", "9 July 1961", true),
+        ("DE02120300000000202051", "8 July 1961", true),
+        ("DE02120300000000202051", "9 July 1961", false),
+    ] {
         let fixture = Fixture::new().await;
         let values = HiddenValues::default();
         let email = "hs@example.org";
         let row = json!({ "first_name": "Hedda", "last_name": "Solheim", "email": email, "dob": "1961-07-08", "iban": "NL91ABNA0417164300" });
         answer(&fixture, &values, &row, Action::Tokenize).await;
-        let later = json!({ "full_name": "HEDDA SOLHEIM", "dob": "8 July 1961", "iban": iban });
+        let later = json!({ "full_name": "HEDDA SOLHEIM", "dob": dob, "iban": iban });
         let tokens = answer(&fixture, &values, &later, Action::Tokenize).await;
 
         fixture.erase(email).await.unwrap();

@@ -116,15 +116,22 @@ async fn left_after_her_erasure(text: &str) -> Vec<String> {
     let fixture = Fixture::new().await;
     let seen = fixture.tokenized(SESSION, &json!({ "text": text })).await;
     fixture.erase(ADA).await.unwrap();
-    let seen = seen["text"].as_str().unwrap();
-    let mut left = std::collections::BTreeSet::new();
-    for (start, _) in seen.match_indices('<').filter(|(at, _)| seen[at + 1..].starts_with(char::is_uppercase))
-    {
-        let token = seen[start..].split_inclusive('>').next().unwrap();
-        let restored = fixture.restored(SESSION, json!(token).to_string().as_bytes()).await;
-        left.extend(restored.ok().map(|value| value.as_str().unwrap().to_owned()));
+    fixture.reversible_in(seen["text"].as_str().unwrap()).await
+}
+
+impl Fixture {
+    /// Returns the values of a text's tokens that can still be reversed, in order.
+    pub(super) async fn reversible_in(&self, seen: &str) -> Vec<String> {
+        let mut left = std::collections::BTreeSet::new();
+        for (start, _) in
+            seen.match_indices('<').filter(|(at, _)| seen[at + 1..].starts_with(char::is_uppercase))
+        {
+            let token = seen[start..].split_inclusive('>').next().unwrap();
+            let restored = self.restored(SESSION, json!(token).to_string().as_bytes()).await;
+            left.extend(restored.ok().map(|value| value.as_str().unwrap().to_owned()));
+        }
+        Vec::from_iter(left)
     }
-    Vec::from_iter(left)
 }
 
 #[tokio::test]

@@ -13,9 +13,10 @@ const COLUMN_WORDS: [&str; 12] =
 const SECRET_WORDS: [&str; 9] = ["pw", "pwd", "pass", "passwd", "password", "api", "key", "token", "secret"];
 /// The types of columns in SQL, pandas and Arrow.
 #[rustfmt::skip]
-const COLUMN_TYPES: [&str; 23] = [
+const COLUMN_TYPES: [&str; 34] = [
     "varchar", "nvarchar", "varchar2", "char", "varbinary", "bytea", "int16", "int32", "int64", "uint32", "float64", "utf8", "object",
     "category", "Int16", "Int32", "Int64", "Float64", "datetime64", "datetime64[ns]", "text", "keyword", "character varying",
+    "nvarchar2", "nchar", "bpchar", "citext", "FixedString", "Utf8", "LargeUtf8", "large_string", "string[pyarrow]", "StringType()", "StringType",
 ];
 /// These end the heading of a group of rows, and are nobody's surname.
 #[rustfmt::skip]
@@ -39,10 +40,10 @@ const PROGRAM_WORDS: [&str; 26] = [
 
 /// Returns whether a value is a column's type: `varchar(40)`.
 pub fn is_column_type(value: &str) -> bool {
-    let is_size = |size: &str| size.strip_suffix(')').is_some_and(|size| size.parse::<u16>().is_ok());
-    match value.split_once('(') {
-        Some((name, size)) => is_size(size) && is_among(&COLUMN_TYPES, name),
-        None => COLUMN_TYPES.contains(&value),
+    let is_size = |size: &str| size.parse::<u16>().is_ok() || size.eq_ignore_ascii_case("max");
+    match value.strip_suffix(')').and_then(|rest| rest.split_once('(')) {
+        Some((name, size)) if !size.is_empty() => is_size(size) && is_among(&COLUMN_TYPES, name),
+        _ => COLUMN_TYPES.contains(&value),
     }
 }
 
@@ -89,6 +90,12 @@ pub fn is_selector(value: &str) -> bool {
     name.is_some_and(|name| {
         name.starts_with("data-") || ["type", "name", "id", "autocomplete"].contains(&name)
     })
+}
+
+/// Returns whether a value selects an element by its id: `#last-name`.
+pub fn is_id_selector(value: &str) -> bool {
+    let is_in_id = |byte: u8| byte.is_ascii_alphanumeric() || b"-_".contains(&byte);
+    value.strip_prefix('#').is_some_and(|id| id.starts_with(char::is_lowercase) && id.bytes().all(is_in_id))
 }
 
 /// Returns whether a setting of Ansible says when a password is set.

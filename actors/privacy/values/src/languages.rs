@@ -19,7 +19,8 @@ pub static TRANSLATIONS: &[(&str, &str)] = &[
     ("date of birth", "Geburtsdatum|Geburtstag|Geb.-Datum|Geb.-Dat.|geboren|geboren am|date de naissance|date naissance|né le|née le|né(e) le|\
         fecha de nacimiento|fecha nacimiento|fecha nac|fec nac|fec nacimiento|fch nac|dt naissance|F. nac.|fecha de nac|F. nacimiento|geb. am|geb.|date naiss|data ur.|data nasc|data de nasc|Дата рожд|\
         cumpleaños|data de nascimento|data nascimento|dt nascimento|dt nasc|nato il|nata il|data di nascita|data nascita|\
-        geboortedatum|data urodzenia|födelsedatum|fødselsdato|foedselsdato|syntymäaika|datum narození|dátum narodenia|születési dátum|\
+        geboortedatum|data urodzenia|födelsedatum|födelsedag|född|født|fødselsdag|syntymäpäivä|syntynyt|DDN|compleanno|verjaardag|urodziny|data de aniversário|\
+        doğum günü|születésnap|narozen|narozena|fødselsdato|foedselsdato|syntymäaika|datum narození|dátum narodenia|születési dátum|\
         születési idő|data nașterii|ημερομηνία γέννησης|doğum tarihi|дата рождения|день рождения|дата народження|生年月日|誕生日|出生日期|\
         出生年月|生日|생년월일|생일"),
     ("street", "Straße|Straße und Hausnummer|Straße Hausnummer|Straße u Nr|Straße und Nr|Straße Nr|Straße u Hausnummer|Str Nr|Straße Hausnr|Anschrift|Adresszeile|Adresszusatz|Postfach|rue|boîte postale|\
@@ -30,11 +31,11 @@ pub static TRANSLATIONS: &[(&str, &str)] = &[
         lakcím|διεύθυνση|adresi|адрес|адрес проживания|адрес регистрации|адреса|地址|주소"),
     ("city", "Stadt|Ort|ville|commune|ciudad|localidad|población|municipio|cidade|bairro|città|comune|località|plaats|stad|miasto|miejscowość|\
         postort|poststed|kaupunki|město|obec|város|oraș|πόλη|şehir|ilçe|mahalle|город|місто|市区町村|城市|도시"),
-    ("home city", "Wohnort|Geburtsort|Geb.-Ort|lieu de naissance|lugar de nacimiento|luogo di nascita|woonplaats|geboorteplaats|miejsce urodzenia|\
+    ("home city", "Wohnort|Geburtsort|Geb.-Ort|lieu de naissance|lugar de nacimiento|luogo di nascita|nato a|nata a|né à|née à|né(e) à|geboren in|woonplaats|geboorteplaats|miejsce urodzenia|\
         doğum yeri|место рождения"),
     ("house number", "Hausnummer|Hausnr|huisnummer|numero civico|numer domu|husnummer|квартира"),
     ("postal code", "PLZ|Postleitzahl|code postal|código postal|CEP|codice postale|kod pocztowy|postnummer|postnr|postinumero|\
-        irányítószám|PSČ|poštanski broj|poštna številka|пощенски код|ΤΚ|Τ.Κ.|cod poștal|ταχυδρομικός κώδικας|posta kodu|почтовый индекс|поштовий індекс|郵便番号|邮编|邮政编码|郵遞區號|우편번호"),
+        irányítószám|PSČ|poštanski broj|poštna številka|пощенски код|ΤΚ|Τ.Κ.|cod poștal|ταχυδρομικός κώδικας|posta kodu|почтовый индекс|поштовий індекс|郵便番号|〒|邮编|邮政编码|郵遞區號|우편번호"),
     ("phone", "Telefon|Rufnummer|Festnetz|Tel gesch|Mobilnummer|Handynummer|téléphone|teléfono|tfno|tlfno|tlf|telf|telefone|telemóvel|celular|cellulare|telefoon|telefonu|\
         telefon komórkowy|puhelin|puhelinnumero|telefonszám|τηλέφωνο|телефон|телефона|телефону|電話|携帯|电话|手机|手機|手机号|전화|휴대폰|\
         핸드폰|연락처|联系方式|聯絡方式"),
@@ -54,7 +55,7 @@ pub static TRANSLATIONS: &[(&str, &str)] = &[
     ("bank account", "Kontonummer|Kto-Nr|Konto-Nr|numéro de compte|N° de compte|N° compte|RIB|número de cuenta|número da conta|numero di conto|rekeningnummer|numer konta|\
         hesap numarası|номер счёта|口座番号|银行账号|계좌번호"),
     ("passport", "Passnummer|passaporte|passaporto|paspoort|paszport|paszportu|pasaport|паспорт|паспорта|パスポート|旅券|护照|護照|여권"),
-    ("national id", "Ausweisnummer|Ausweis-Nr|N° SS|Nº SS|No SS|Num SS|numéro SS|carte d'identité|cédula|documento de identidad|carta d'identità|dowód osobisty|dowodu osobistego|seguridad social|rodné číslo|CPR-nummer|\
+    ("national id", "Ausweisnummer|Ausweis-Nr|N° SS|Nº SS|No SS|Num SS|numéro SS|carte d'identité|cédula|documento de identidad|carta d'identità|dowód osobisty|dowodu osobistego|nr dowodu|numer dowodu|seguridad social|rodné číslo|CPR-nummer|\
         kimlik|TCKN|Sozialversicherungsnummer|SV-Nummer|SV-Nr|СНИЛС|マイナンバー|個人番号|身份证|身份证号|身分證字號|주민등록번호|주민번호"),
     ("health insurance", "Vers.-Nr|Versicherten-Nr|KV-Nummer|KV-Nr|KVNR|Krankenversichertennummer"),
     ("tax id", "Steuernummer|numéro fiscal|vergi numarası|ИНН"),

@@ -14,9 +14,11 @@ const GREETINGS: [&str; 13] = [
     "Dear", "Hi", "Hello", "Hey", "Hallo", "Liebe", "Lieber", "Sehr geehrte", "Sehr geehrter", "Guten Tag", "Bonjour", "Cher", "Chère",
 ];
 #[rustfmt::skip]
-const CLOSINGS: [&str; 14] = [
+const CLOSINGS: [&str; 25] = [
     "regards", "kind regards", "best regards", "warm regards", "best wishes", "sincerely", "yours sincerely", "yours faithfully", "yours truly",
     "mit freundlichen grüßen", "freundliche grüße", "viele grüße", "cordialement", "met vriendelijke groet",
+    "beste grüße", "liebe grüße", "herzliche grüße", "bien cordialement", "met vriendelijke groeten", "cordiali saluti", "distinti saluti",
+    "atentamente", "saludos cordiales", "atenciosamente", "med vänliga hälsningar",
 ];
 #[rustfmt::skip]
 const LIST_HEADINGS: [&str; 10] = [
@@ -58,7 +60,7 @@ pub fn names(text: &str) -> Vec<Range<usize>> {
         if above.is_empty() || above.starts_with('#') {
             found.extend(in_header(whole).into_iter().map(span_of));
         }
-        if name.is_some() && is_among(&CLOSINGS, above.trim_end_matches([',', '.'])) {
+        if name.is_some() && is_closing(above) {
             found.extend(name.map(span_of));
         }
         if item.len() < line.len() || whole.starts_with("- ") || name == Some(line) {
@@ -114,6 +116,11 @@ pub fn has_stand_in(name: &str) -> bool {
 /// Returns whether a word is one such as `Dear`.
 pub fn is_greeting(word: &str) -> bool {
     GREETINGS.contains(&word)
+}
+
+/// Returns whether a line is one such as `Kind regards,`.
+pub fn is_closing(line: &str) -> bool {
+    is_among(&CLOSINGS, line.trim_end_matches([',', '.']))
 }
 
 /// Returns what follows the greeting that a text begins with.

@@ -5,7 +5,7 @@ use std::{ops::Range, sync::LazyLock};
 use aesp_records::is_among;
 use regex::bytes::Regex;
 
-use crate::{given_names, margins, names, patterns::ascii, places, plausible};
+use crate::{given_names, margins, named_lines::is_closing, names, patterns::ascii, places, plausible};
 
 const MAX_BYTES: usize = 160;
 /// How many lines or parts, such as a name and a flat, may stand before a street.
@@ -15,6 +15,8 @@ const MAX_LINE_WORDS: usize = 9;
 const MAX_NAME_BYTES: usize = 48;
 /// What a CV or a letterhead puts between an address and a phone number.
 const DETAIL_SEPARATORS: [&str; 3] = [" | ", " · ", " • "];
+/// What stands between a street and its town in one line.
+const TOWN_SEPARATORS: [&str; 7] = [", ", " - ", " – ", " — ", " · ", " • ", " / "];
 
 /// A street with its number, as English, French and Germanic languages write it.
 static STREET: LazyLock<Regex> = LazyLock::new(|| {
@@ -214,7 +216,7 @@ pub fn block_below(text: &str, end: usize) -> Vec<Range<usize>> {
             break;
         }
         block.push(start..start + content.len());
-        if is_address(content) || TOWN.is_match(content.as_bytes()) {
+        if is_address(content) || has_street_and_town(content) || TOWN.is_match(content.as_bytes()) {
             confirmed = block.len();
         }
         if !after_element.is_empty() || has_details {
@@ -225,6 +227,14 @@ pub fn block_below(text: &str, end: usize) -> Vec<Range<usize>> {
     block
 }
 
+/// Returns whether a line is a house in a street of any name, and a town with its postcode: `Am Deich 3, 26721 Emden`.
+fn has_street_and_town(line: &str) -> bool {
+    let is_street = |part: &str| is_house(part) || ends_with_house(part) || is_address(part);
+    let mut halves = TOWN_SEPARATORS.iter().filter_map(|separator| line.split_once(separator));
+    line.len() <= MAX_BYTES
+        && halves.any(|(street, town)| is_street(street) && TOWN.is_match(town.as_bytes()))
+}
+
 /// Returns the part of a line such as `Engineer | 12 Fore St | 01872 555013` that is an address, or else its first.
 fn address_among_details(line: &str) -> &str {
     let Some(separator) = DETAIL_SEPARATORS.iter().find(|separator| line.contains(**separator)) else {
@@ -232,6 +242,14 @@ fn address_among_details(line: &str) -> &str {
     };
     let mut parts = line.split(separator);
     let first = parts.clone().next().unwrap_or(line);
+    let with_town = |(street, town): (&str, &str)| {
+        let start = street.as_ptr().addr() - line.as_ptr().addr();
+        &line[start..start + street.len() + separator.len() + town.len()]
+    };
+    let mut pairs = parts.clone().zip(parts.clone().skip(1)).map(with_town);
+    if let Some(address) = pairs.find(|pair| has_street_and_town(pair.trim_ascii_end())) {
+        return address;
+    }
     parts.find(|part| is_address(part.trim_ascii_end())).unwrap_or(first)
 }
 
@@ -255,7 +273,7 @@ pub fn addressed_blocks(text: &str) -> Vec<AddressedBlock> {
         let is_heading = content.starts_with('#') && !line.starts_with("  ");
         let indented = if is_heading { content.trim_start_matches(['#', ' ']) } else { content };
         let name = indented.trim_ascii_end().trim_end_matches([',', '\\']);
-        if end < floor || name.len() > MAX_NAME_BYTES || !plausible::full_name(name) {
+        if end < floor || name.len() > MAX_NAME_BYTES || !plausible::full_name(name) || is_closing(name) {
             continue;
         }
         let name_start = end - indented.len();
@@ -316,8 +334,9 @@ pub fn addressed_blocks_in_html(text: &str) -> Vec<AddressedBlock> {
 /// A name that may be a firm's needs both a street and a postcode. A year before a word reads as the latter.
 fn is_addressed(name: &str, lines: &[&str], below: &str) -> bool {
     let has_title = name.split(' ').next().is_some_and(names::is_title);
-    let has_street = lines.iter().any(|line| is_address(line));
-    let has_town = lines.iter().any(|line| TOWN.is_match(line.as_bytes()));
+    let has_both = lines.iter().any(|line| has_street_and_town(line));
+    let has_street = has_both || lines.iter().any(|line| is_address(line));
+    let has_town = has_both || lines.iter().any(|line| TOWN.is_match(line.as_bytes()));
     let is_person =
         has_title || given_names::has_given_name(name) || (has_street && has_personal_label(below));
     let is_address = (has_street && (has_town || is_person)) || (has_town && is_person && lines.len() > 1);

@@ -33,9 +33,10 @@ pub fn is_rule_list(value: &str) -> bool {
         !name.is_empty() && name.bytes().all(|byte| byte.is_ascii_lowercase() || byte == b'_')
     };
     let separator = if value.contains('|') { '|' } else { ',' };
-    value.contains(separator)
+    let is_list = value.contains(separator)
         && value.split(separator).any(|rule| RULES.contains(&rule))
-        && value.split(separator).all(is_rule)
+        && value.split(separator).all(is_rule);
+    is_list || value.starts_with("current_password:")
 }
 
 /// Returns whether a value says what is wrong with the field that `key` names.

@@ -25,6 +25,20 @@ const PEOPLE: [&str; 16] = [
     "candidate", "teacher", "doctor",
 ];
 
+/// Tables of goods, whose names may read as people's.
+#[rustfmt::skip]
+const GOODS: [&str; 13] = [
+    "product", "item", "track", "album", "song", "book", "movie", "film", "genre", "category", "categories", "playlist", "plan",
+];
+
+/// Returns whether a column is the `name` in a table of goods.
+fn names_goods(alias: &Alias<'_>) -> bool {
+    let is_of_goods =
+        |table: &str| is_among(&GOODS, table) || is_among(&GOODS, table.trim_end_matches(['s', 'S']));
+    matches!(alias.columns[..], [column] if column.eq_ignore_ascii_case("name"))
+        && alias.table.is_some_and(is_of_goods)
+}
+
 /// Returns the key for a column, if it is the `name` in a table of people.
 fn key_of_name(alias: &Alias<'_>) -> Option<&'static str> {
     let table = alias.table?;
@@ -85,6 +99,10 @@ impl Keys {
             Vec::from_iter(names.filter(|name| self.is_sensitive(name) && !found.contains_key(name)));
         found.retain(|alias, column| self.hides(alias, column));
         found.extend(counts.into_iter().map(|name| (name.clone(), format!("count_{name}"))));
+        let mut names = aliases.iter().filter(|alias| alias.name.eq_ignore_ascii_case("name")).peekable();
+        if names.peek().is_some() && names.all(names_goods) {
+            found.insert("name".into(), "product_name".into());
+        }
         found
     }
 

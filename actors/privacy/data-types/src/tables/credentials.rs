@@ -168,6 +168,9 @@ pub(super) static ROWS: &[Row] = &[
     // HAProxy's page of statistics, and Kafka's schema registry.
     PASSWORD.at("stats auth |auth.user.info=").alone(0.85, r#"(?:stats auth |auth\.user\.info=)[\w.-]{1,64}:(?<v>[^\s"'\\]{1,128})(?<r>)"#).check(plausible::login_password)
         .examples(&["  stats auth admin:«{a12}»", "basic.auth.user.info=KEY123:«{a12}»", "stats auth admin:${PW}"]),
+    // The text of a QR code for a wireless network.
+    PASSWORD.at("wifi:").alone(0.85, r"WIFI:(?:[A-OQ-Z]:(?:\\.|[^;\\\n]){0,64};){0,4}P:(?<v>(?:\\.|[^;\\\n]){5,63})(?<r>;)").check(plausible::login_password)
+        .examples(&["WIFI:T:WPA;S:Home;P:«Heron2026x»;;", "WIFI:T:nopass;S:Guest;P:;;", "WIFI:S:{ssid};P:{password};;"]),
     PASSWORD.at("jdbc:oracle:").alone(0.85, r"jdbc:oracle:\w+:\w+/(?<v>[^\s@]{1,128})@").check(plausible::password)
         .examples(&["jdbc:oracle:thin:app/«{a12}»@//db:1521/crm", "jdbc:oracle:thin:@//db:1521/crm"]),
     PASSWORD.check(plausible::pin).fields("pin").examples(&["PIN: «4921»", "reset_pin: 13", "pin: latest"]),

@@ -83,6 +83,9 @@ pub(super) static ROWS: &[Row] = &[
         .examples(&["resident registration «971013-2019903»", "971013-2019903"]),
     id("PASSPORT_NUMBER", "a passport number", ANY_NUMBER).check(is_long).named("passport|reisepass|passeport|pasaporte")
         .examples(&["Passport no. «C01X0047»", "passport renewed in 2024"]),
+    // The second line of its machine-readable zone, which also has the date of birth. Source: ICAO 9303, part 4.
+    id("PASSPORT_NUMBER", "", "").at("p<").alone(0.9, r"P<[A-Z<]{42}\s{1,4}(?<v>[A-Z\d<]{9}\d[A-Z<]{3}\d{7}[MF<][A-Z\d<]{23})(?<r>)")
+        .examples(&["P<GBRTREW<<<<<<<<<<<<<<<<<<<<<<<<<<<<<<<<<<<\n«5334013727GBR8103141F2903146<<<<<<<<<<<<<<06»"]),
     id("NATIONAL_ID", "a national identity number", ANY_NUMBER).check(is_long).context("national id|national identity|identity card|government id|citizen id|personalausweis")
         .fields("national id|natl id|national identity|identity card|government id|citizen id|personalausweis|id card|residence permit|nik")
         .weak_fields("id number|id no|id num|id nr|identity number|identity no|identification number|identification no|personal number|\

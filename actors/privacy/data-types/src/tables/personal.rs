@@ -73,6 +73,10 @@ pub(super) static ROWS: &[Row] = &[
     // The other party of a booking in SWIFT's MT940, as German banks structure its field 86.
     PERSON.at("?32").alone(0.8, r"\?32(?<v>[^?\r\n\\]{5,27})(?<r>)").check(|name| plausible::full_name(name) && !places::names_place(name))
         .examples(&[":86:177?20Miete?32«Hildrun Pfannenstiel»?34997", ":86:177?32Stadtwerke Ulm GmbH?34997"]),
+    // A passport's machine-readable zone. Source: ICAO 9303, part 4.
+    PERSON.at("p<").alone(0.9, r"P<[A-Z<]{3}(?<v>[A-Z]+(?:<[A-Z]+)*<<[A-Z]+(?:<[A-Z]+)*)(?<r>)").check(|name| name.len() > "A<<B".len())
+        .examples(&["P<GBR«TREW<<ANN<MARIE»<<<<<<<<<<<<<<<<<<<<<<<<"]),
+    PERSON.at("1 name ").alone(0.9, r"1 NAME (?<v>[^/\r\n\\]{0,64}/[^/\r\n\\]{1,64}/)(?<r>)").examples(&["0 @I1@ INDI\n1 NAME «Ann /Trew/»\n"]),
     // Programs also keep a file's name, a serial number or a driver's under these.
     PERSON.check(plausible::capitalised_name).fields("fname|sn|nickname|maiden|driver name|profile name")
         .examples(&["MAIDEN: «Byron»", "sn: «Byron»", "sn: ABCDEF", "fname='notes'", "fname='Notes.txt'", "driver_name: sqlite"]),
@@ -107,12 +111,13 @@ pub(super) static ROWS: &[Row] = &[
     BIRTH.shape(WRITTEN_DATE).check(|value| !captions::is_input_mask(value))
         .context("born|dob|d.o.b|date of birth|birth date|birthdate|birthday|geboren|geb|geburtsdatum|date de naissance|fecha de nacimiento")
         .examples(&["Ihr Sohn, geb. am «14.03.2019», gilt", "Ihr Geburtsdatum ist der «02.01.1981».", "born on «10 December 1815», died 1852-11-27", "Her birthday is «March 3rd, 1990»", "paid on 1990-04-05"]),
+    BIRTH.at("1 birt").alone(0.9, r"1 BIRT\s{1,8}2 DATE (?<v>\d\d? [A-Z]{3} \d{4})(?<r>)").examples(&["1 BIRT\n2 DATE «14 MAR 1981»\n"]),
     // The readers of settings and logs take a call for code.
     BIRTH.shape(r"\b(?:19|20)\d\d, ?(?:1[0-2]|0?\d), ?[0-3]?\d").context("dob|birthdate|birthday|birth_date|date_of_birth|dateofbirth")
         .examples(&["saved birth_date=datetime.date(«1981, 12, 24») for 7", "paid=date(1981, 12, 24)"]),
     BIRTH.check(plausible::date).fields("dob|date of birth|birth date|birthday|bday|bdate|birth dt|dt birth|birth dte|brth dt|dob date|birth date time|date birth|born|born on|gbdat|date de naiss")
         .examples(&["dateOfBirth=«19900405»", "dob: unknown"]),
-    BIRTH.check(plausible::is_date).weak_fields("birth|bd|naissance|nacimiento|nascita|nascimento")
+    BIRTH.check(plausible::is_date).weak_fields("birth|bd|naissance|nacimiento|nascita|nascimento|aniversário|anniversaire")
         .examples(&["phone: 555 0132\nbirth: «14/03/1981»\n", "Birth: 2024-01-15"]),
     BIRTH.check(plausible::date_part)
         .fields("birth day|birth month|birth year|day of birth|month of birth|year of birth|yob|dob day|dob month|dob year|birth date day|\

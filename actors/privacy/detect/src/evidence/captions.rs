@@ -10,8 +10,9 @@ use aesp_scan::tenant;
 use aesp_values::{
     captions::{
         MAX_CAPTION_BYTES, begins_sentence, is_button, is_column_number, is_column_type, is_command,
-        is_complaint, is_currency, is_footer, is_group, is_hint, is_input_mask, is_instruction, is_program,
-        is_secret_column, is_selector, is_update_mode, is_widget, names_kubernetes_secret,
+        is_complaint, is_currency, is_footer, is_group, is_hint, is_id_selector, is_input_mask,
+        is_instruction, is_program, is_secret_column, is_selector, is_update_mode, is_widget,
+        names_kubernetes_secret,
     },
     key_words::words,
     phones, plausible, validation,
@@ -49,7 +50,9 @@ pub(super) fn is_caption(keys: &Keys, key: Key<'_>, name: &str, value: &str, for
         || (!holds_secret && is_widget(value))
         || is_version(rule, value)
         || (rule.row.name == "PHONE_NUMBER" && !key.is_certain && phones::is_amount(value))
-        || (form == Form::Literal && !rule.data_type.is_secret() && is_input_mask(value))
+        || (form == Form::Literal
+            && !rule.data_type.is_secret()
+            && (is_input_mask(value) || is_id_selector(value)))
         || (!rule.data_type.is_secret() && (is_column_number(value) || is_numbered_column(keys, rule, value)))
         || validation::is_rule_list(value)
         || (!holds_secret && validation::is_message(name, value))

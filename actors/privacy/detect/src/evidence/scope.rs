@@ -8,6 +8,7 @@ use aesp_data_types::{
     locales,
     member_names::Uses,
     name_forms,
+    operators::is_operator,
     rule::{Rule, is_among},
 };
 use aesp_decode::json::{Member, Shape, Step};
@@ -254,6 +255,7 @@ impl<'d> Scope<'d> {
                 return Source::Name;
             }
             _ if locales::is_translation(self.key, member.name()) => true,
+            _ if is_operator(member.name()) => true,
             _ if self.key.is_name() && name_forms::is_form(member.name()) => true,
             _ if own.role == Role::Filler || uses.has(Uses::VALUE.and(Uses::TEXT).and(Uses::INNER)) => true,
             _ => return Source::Name,

@@ -195,17 +195,10 @@ impl<'d> Evidence<'d> {
             (None, Some(rule)) if is_address_of_one_word(rule, leaf) => {
                 self.odd(scope, rule, Kind::Place, leaf)
             }
-            (None, Some(rule)) if leaf.form() == Form::Data && names::is_surname_under(name(), leaf.text) => {
-                let kind =
-                    if names::is_surely_name_under(name(), leaf.text) { Kind::Unusual } else { Kind::Name };
-                self.doubt_whole(scope, rule, kind, leaf)
-            }
-            (None, Some(rule))
-                if rule.row.name == "PERSON" && names::is_numbered_under(name(), leaf.text) =>
-            {
-                self.doubt_whole(scope, rule, Kind::Name, leaf)
-            }
-            (None, Some(rule)) => self.odd(scope, rule, Kind::Odd, leaf),
+            (None, Some(rule)) => match Kind::of_odd_name(rule, name(), leaf) {
+                Some(kind) => self.doubt_whole(scope, rule, kind, leaf),
+                None => self.odd(scope, rule, Kind::Odd, leaf),
+            },
             (None, None) if scope.key.is_field() && passwords::is_own_name(leaf.text, leaf.form()) => {
                 self.word_for_password(scope, leaf)
             }

@@ -135,3 +135,12 @@ fn an_algorithm_and_a_widget_are_no_values() {
         "const ids = { password: 'signup-password-input' };",
     ]);
 }
+
+#[test]
+fn a_columns_type_a_selector_and_a_rule_are_no_values() {
+    check_texts(&[
+        "{\"password\": \"NVARCHAR2(64)\", \"last_name\": \"Utf8\", \"first_name\": \"nvarchar(max)\", \"given_name\": \"StringType()\"}",
+        "const fields = { firstName: \"#fn\", lastName: \"#ln\" };",
+        "'password' => ['required', 'current_password:web'],",
+    ]);
+}

@@ -66,3 +66,12 @@ fn those_present_are_found_in_one_line() {
         "# Tools\npresent: true\nabsent: Visual Studio Code is missing\n",
     ]);
 }
+
+#[test]
+fn a_signature_may_have_its_street_and_town_in_one_line() {
+    check_texts(&[
+        "Viele Grüße\n«PERSON Anke Vosskamp»\n«LOCATION Am Deich 3, 26721 Emden»\n",
+        "Viele Grüße\n«PERSON Anke Vosskamp»\nVertrieb · «LOCATION Hauptstraße 3 · 26721 Emden» · www.example.org\n",
+        "Cordialement,\n«PERSON Soizic Kerbrat»\n«LOCATION 12 rue de Siam - 29200 Brest»\n",
+    ]);
+}

@@ -249,7 +249,7 @@ fn the_name_in_a_table_of_people_is_a_persons() {
         ("SELECT name FROM customers", &["name=full_name"][..]),
         (
             "SELECT u.name AS who, p.name FROM public.users AS u JOIN products p ON p.owner = u.id",
-            &["who=full_name"],
+            &["name=product_name", "who=full_name"],
         ),
         ("SELECT \"Patient\".\"Name\" n FROM ward JOIN \"Patient\" USING (id)", &["n=full_name"]),
         ("SELECT name FROM products JOIN users ON users.id = owner", &[]),
@@ -276,4 +276,18 @@ fn a_star_selects_the_name_too() {
     ] {
         assert_eq!(aliases(query), [""; 0], "{query}");
     }
+}
+
+#[test]
+fn the_name_in_a_table_of_goods_is_nobodys() {
+    let from = "FROM Track t JOIN Customer c USING (id)";
+    assert_eq!(aliases(&format!("SELECT t.Name, c.Email {from}")), ["name=product_name"]);
+    assert_eq!(aliases(&format!("SELECT t.Name, c.Name {from}")), ["name=full_name"]);
+    assert!(aliases(&format!("SELECT t.Name, * {from}")).is_empty());
+
+    let builtin = Detector::builtin();
+    let detector = builtin.with_aliases(&builtin.aliases_in(&format!("SELECT t.Name, c.Email {from}")));
+    let findings =
+        detector.scan_text("[{'Name': 'Lady Jane', 'Email': 'dm@example.org'}]", &Hints::default());
+    assert_eq!(Vec::from_iter(findings.unwrap().into_iter().map(|one| one.value)), ["dm@example.org"]);
 }

@@ -61,3 +61,10 @@ fn a_payroll_abbreviates_its_headings() {
         "id,Bank Acct,Checking Account,Natl ID\n1,«US_BANK_NUMBER 55779911»,«US_BANK_NUMBER 55779912»,«NATIONAL_ID AB-1234567»\n",
     ]);
 }
+
+#[test]
+fn a_passports_machine_readable_zone_has_a_name_and_a_number() {
+    check_texts(&[
+        "P<GBR«PERSON VOSSKAMP<<ANKE<MARIE»<<<<<<<<<<<<<<<<<<<\n«PASSPORT_NUMBER 5334013727GBR8103141F2903146<<<<<<<<<<<<<<06»\n",
+    ]);
+}

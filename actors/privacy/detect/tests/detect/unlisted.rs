@@ -155,3 +155,15 @@ fn a_name_beside_an_address_counts_whoever_else_its_row_names() {
         r#"{"name":["«PERSON Sarah Jones»","«PERSON Maanav Saraf»"],"email":["«EMAIL_ADDRESS a1@example.org»","«EMAIL_ADDRESS b2@example.org»"],"manager":["«PERSON Tegan Polglase»","«PERSON Ife Adeyemi»"]}"#,
     ]);
 }
+
+#[test]
+fn a_full_name_in_lower_case_counts_under_a_role() {
+    check_texts(&[
+        "patient,dob\n«PERSON john smith»,«DATE_OF_BIRTH 1981-03-14»\n",
+        "{\"customer\": \"«PERSON david miller»\", \"email\": \"«EMAIL_ADDRESS dm@example.org»\"}",
+        "Patient: «PERSON john smith»\nDOB: «DATE_OF_BIRTH 1981-03-14»\n",
+        "customer,dob\n«PERSON Anke Vosskamp»,«DATE_OF_BIRTH 1981-03-14»\n«PERSON soizic kerbrat»,«DATE_OF_BIRTH 1981-04-14»\n«PERSON ngozi okonkwo»,«DATE_OF_BIRTH 1981-05-14»\n",
+        "{\"owner\": \"platform team\", \"email\": \"«EMAIL_ADDRESS dm@example.org»\"}",
+        "{\"customer\": \"not found\", \"email\": \"«EMAIL_ADDRESS dm@example.org»\"}",
+    ]);
+}

@@ -166,3 +166,15 @@ fn a_name_is_found_again_in_other_forms_of_its_letters() {
         "last_name: «PERSON Dĳkstra»\n\nAsk «PERSON DIJKSTRA»",
     ]);
 }
+
+#[test]
+fn a_filters_operator_passes_its_key_on() {
+    check_texts(&[
+        "{\"where\": {\"lastName\": {\"equals\": \"«PERSON Oldenkamp»\"}}}",
+        "{\"lastName\": {\"$in\": [\"«PERSON Oldenkamp»\", \"«PERSON Quennell»\"]}, \"plan\": {\"$eq\": \"Gold\"}}",
+        "{\"last_name\": {\"not\": {\"_ilike\": \"«PERSON Okonkwo»\"}}}",
+        "{\"last_name__iexact\": \"«PERSON Quennell»\", \"status__in\": \"Open\"}",
+        "GET /customers?lastName[like]=«PERSON Tammen»&page=2",
+        "{\"lastName\": {\"equals\": \"String\"}}",
+    ]);
+}

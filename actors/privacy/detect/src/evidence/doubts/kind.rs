@@ -1,8 +1,10 @@
 //! Why a value is in doubt, and which records settle that.
 
+use aesp_data_types::{rule::Rule, unlisted::may_be_typed_in_lower_case};
+use aesp_decode::json::Leaf;
 use aesp_records::Form;
 use aesp_scan::Hit;
-use aesp_values::{given_names, plausible};
+use aesp_values::{given_names, names, plausible};
 
 use crate::evidence::{
     document_numbers::Needs,
@@ -68,6 +70,22 @@ impl Kind {
             Self::Word
         } else {
             Self::Name
+        }
+    }
+
+    /// Returns the kind of a value that may be a name, although it lacks the form that its key asks for.
+    pub(in crate::evidence) fn of_odd_name(rule: &Rule, key: &str, leaf: &Leaf<'_>) -> Option<Self> {
+        let value = leaf.text;
+        if leaf.form() == Form::Data && names::is_surname_under(key, value) {
+            Some(if names::is_surely_name_under(key, value) { Self::Unusual } else { Self::Name })
+        } else if rule.row.name != "PERSON" {
+            None
+        } else if names::is_numbered_under(key, value) {
+            Some(Self::Name)
+        } else if may_be_typed_in_lower_case(value, leaf.form()) {
+            Some(if given_names::is_lower_case_name(value) { Self::FullName } else { Self::Word })
+        } else {
+            None
         }
     }
 
