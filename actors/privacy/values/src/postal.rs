@@ -1,22 +1,23 @@
 //! Recognises a postal address by its form. A business has one too, so the form counts only beside a person.
 
+mod blocks;
+mod spellings;
+
 use std::{ops::Range, sync::LazyLock};
 
 use aesp_records::is_among;
 use regex::bytes::Regex;
 
-use crate::{given_names, margins, named_lines::is_closing, names, patterns::ascii, places, plausible};
+pub use self::{
+    blocks::{AddressedBlock, addressed_blocks, addressed_blocks_in_html, block_below},
+    spellings::{with_attached_number, with_detached_letter, with_other_direction, with_other_ending},
+};
+use crate::{patterns::ascii, plausible};
 
 const MAX_BYTES: usize = 160;
 /// How many lines or parts, such as a name and a flat, may stand before a street.
 const MAX_LEADING_PARTS: usize = 2;
-const MAX_BLOCK_LINES: usize = 6;
 const MAX_LINE_WORDS: usize = 9;
-const MAX_NAME_BYTES: usize = 48;
-/// What a CV or a letterhead puts between an address and a phone number.
-const DETAIL_SEPARATORS: [&str; 3] = [" | ", " · ", " • "];
-/// What stands between a street and its town in one line.
-const TOWN_SEPARATORS: [&str; 7] = [", ", " - ", " – ", " — ", " · ", " • ", " / "];
 
 /// A street with its number, as English, French and Germanic languages write it.
 static STREET: LazyLock<Regex> = LazyLock::new(|| {
@@ -54,7 +55,6 @@ const ENDINGS: [[&str; 2]; 14] = [
     ["St", "Street"], ["Rd", "Road"], ["Ave", "Avenue"], ["Ln", "Lane"], ["Dr", "Drive"], ["Blvd", "Boulevard"], ["Ct", "Court"], ["Pl", "Place"],
 ];
 const DWELLINGS: [&str; 7] = ["apt", "apartment", "unit", "suite", "ste", "flat", "floor"];
-const DIRECTIONS: [[&str; 2]; 4] = [["N", "North"], ["E", "East"], ["S", "South"], ["W", "West"]];
 /// A number before one of these counts it.
 #[rustfmt::skip]
 const UNITS: [&str; 18] = [
@@ -69,8 +69,6 @@ static TOWN: LazyLock<Regex> = LazyLock::new(|| {
       | ^(?:[A-Z]{1,2}-)?\d{4,5}(?:\ ?[A-Z]{2})?\ [A-Z\xC3-\xC5][^\ \d]+(?:\ [^\ \d]+){0,2}$",
     )
 });
-
-static LINE_BREAK: LazyLock<Regex> = LazyLock::new(|| ascii(r"(?i:<br ?/?>)(?:\r?\n)?|\n"));
 
 /// A postcode of digits, as most countries have.
 static POSTCODE: LazyLock<Regex> =
@@ -194,167 +192,6 @@ pub fn after_semicolon(text: &str, end: usize) -> Option<Range<usize>> {
     (!parts.is_empty()).then_some(start..start + parts.len())
 }
 
-/// Returns the lines of the address below a value that ends its line at `end`, up to the last with a street or a postcode.
-pub fn block_below(text: &str, end: usize) -> Vec<Range<usize>> {
-    let rest = &text[end..text.floor_char_boundary(end + MAX_BLOCK_LINES * MAX_BYTES)];
-    let mut lines = LINE_BREAK.split(rest.as_bytes()).map_while(|line| str::from_utf8(line).ok());
-    if lines.next().is_none_or(|own| own.contains(char::is_alphanumeric)) {
-        return Vec::new();
-    }
-    let before = &text[text.ceil_char_boundary(end.saturating_sub(MAX_BYTES))..end];
-    let is_diff = before.rsplit_once('\n').is_some_and(|(_, own)| own.starts_with(['+', '-', ' ']));
-    let mut block = Vec::new();
-    let mut confirmed = 0;
-    for line in lines.take(MAX_BLOCK_LINES) {
-        let (line, after_element) = line.split_once("</").unwrap_or((line, ""));
-        let whole = margins::content(line, is_diff);
-        let content = address_among_details(whole);
-        let has_details = content.len() < whole.len();
-        let start = content.as_ptr().addr() - text.as_ptr().addr();
-        let content = content.trim_ascii_end().trim_end_matches([',', '\\']);
-        if !may_be_line(content) || !content.starts_with(char::is_alphanumeric) {
-            break;
-        }
-        block.push(start..start + content.len());
-        if is_address(content) || has_street_and_town(content) || TOWN.is_match(content.as_bytes()) {
-            confirmed = block.len();
-        }
-        if !after_element.is_empty() || has_details {
-            break;
-        }
-    }
-    block.truncate(confirmed);
-    block
-}
-
-/// Returns whether a line is a house in a street of any name, and a town with its postcode: `Am Deich 3, 26721 Emden`.
-fn has_street_and_town(line: &str) -> bool {
-    let is_street = |part: &str| is_house(part) || ends_with_house(part) || is_address(part);
-    let mut halves = TOWN_SEPARATORS.iter().filter_map(|separator| line.split_once(separator));
-    line.len() <= MAX_BYTES
-        && halves.any(|(street, town)| is_street(street) && TOWN.is_match(town.as_bytes()))
-}
-
-/// Returns the part of a line such as `Engineer | 12 Fore St | 01872 555013` that is an address, or else its first.
-fn address_among_details(line: &str) -> &str {
-    let Some(separator) = DETAIL_SEPARATORS.iter().find(|separator| line.contains(**separator)) else {
-        return line;
-    };
-    let mut parts = line.split(separator);
-    let first = parts.clone().next().unwrap_or(line);
-    let with_town = |(street, town): (&str, &str)| {
-        let start = street.as_ptr().addr() - line.as_ptr().addr();
-        &line[start..start + street.len() + separator.len() + town.len()]
-    };
-    let mut pairs = parts.clone().zip(parts.clone().skip(1)).map(with_town);
-    if let Some(address) = pairs.find(|pair| has_street_and_town(pair.trim_ascii_end())) {
-        return address;
-    }
-    parts.find(|part| is_address(part.trim_ascii_end())).unwrap_or(first)
-}
-
-/// A name with a postal address below it, as on a letter.
-pub struct AddressedBlock {
-    /// The addressee.
-    pub name: Range<usize>,
-    /// The lines of the address.
-    pub lines: Vec<Range<usize>>,
-}
-
-/// Returns the blocks of a text that begin with a line that has nothing but a person's name.
-pub fn addressed_blocks(text: &str) -> Vec<AddressedBlock> {
-    let mut blocks = Vec::new();
-    let mut start = 0;
-    let mut floor = 0;
-    for end in memchr::memchr_iter(b'\n', text.as_bytes()) {
-        let line = &text[std::mem::replace(&mut start, end + 1)..end];
-        let content = margins::content(line, true);
-        // An indented `#` begins a comment.
-        let is_heading = content.starts_with('#') && !line.starts_with("  ");
-        let indented = if is_heading { content.trim_start_matches(['#', ' ']) } else { content };
-        let name = indented.trim_ascii_end().trim_end_matches([',', '\\']);
-        if end < floor || name.len() > MAX_NAME_BYTES || !plausible::full_name(name) || is_closing(name) {
-            continue;
-        }
-        let name_start = end - indented.len();
-        let span = name_start..name_start + name.len();
-        let has_gap =
-            is_heading && text[start..].trim_start_matches(['+', '-', ' ']).starts_with(['\r', '\n']);
-        let lines = block_below(
-            text,
-            if has_gap { start + usize::from(text[start..].starts_with(['+', '-'])) } else { span.end },
-        );
-        let Some(last) = lines.last() else { continue };
-        if is_addressed(
-            name,
-            &Vec::from_iter(lines.iter().map(|line| &text[line.clone()])),
-            &text[last.end..],
-        ) {
-            floor = last.end;
-            blocks.push(AddressedBlock { name: span, lines });
-        }
-    }
-    blocks
-}
-
-/// Returns the addresses of HTML that have a name for their first line: `<b>Ann Trew</b><br>12 Fore St<br>Truro TR1 2AB`.
-pub fn addressed_blocks_in_html(text: &str) -> Vec<AddressedBlock> {
-    let block = |end: usize| {
-        let line = &text[..end];
-        let line =
-            line.strip_suffix("</b>").or(line.strip_suffix("</strong>")).unwrap_or(line).trim_ascii_end();
-        let near = &line[line.ceil_char_boundary(line.len().saturating_sub(MAX_NAME_BYTES))..];
-        let name = near.rsplit_once('>')?.1.trim_ascii_start();
-        if !plausible::full_name(name) {
-            return None;
-        }
-        let lines = block_below(text, end);
-        is_addressed(name, &Vec::from_iter(lines.iter().map(|line| &text[line.clone()])), "")
-            .then(|| AddressedBlock { name: line.len() - name.len()..line.len(), lines })
-    };
-    // The first line of an element's text may also end with a plain line break.
-    let is_after_tag = |end: &usize| {
-        text[..*end]
-            .bytes()
-            .rev()
-            .take(MAX_NAME_BYTES)
-            .take_while(|byte| *byte != b'\n')
-            .skip(2)
-            .any(|byte| byte == b'>')
-    };
-    let plain_breaks = memchr::memchr_iter(b'\n', text.as_bytes()).filter(is_after_tag);
-    let plain_breaks = if text.contains("</") { Some(plain_breaks) } else { None };
-    text.match_indices("<br")
-        .map(|(end, _)| end)
-        .chain(plain_breaks.into_iter().flatten())
-        .filter_map(block)
-        .collect()
-}
-
-/// A name that may be a firm's needs both a street and a postcode. A year before a word reads as the latter.
-fn is_addressed(name: &str, lines: &[&str], below: &str) -> bool {
-    let has_title = name.split(' ').next().is_some_and(names::is_title);
-    let has_both = lines.iter().any(|line| has_street_and_town(line));
-    let has_street = has_both || lines.iter().any(|line| is_address(line));
-    let has_town = has_both || lines.iter().any(|line| TOWN.is_match(line.as_bytes()));
-    let is_person =
-        has_title || given_names::has_given_name(name) || (has_street && has_personal_label(below));
-    let is_address = (has_street && (has_town || is_person)) || (has_town && is_person && lines.len() > 1);
-    is_address && (has_title || !places::names_place(name))
-}
-
-/// Returns whether one of the next lines of a paragraph has a label that no firm has.
-fn has_personal_label(below: &str) -> bool {
-    const LABELS: [&str; 7] =
-        ["date of birth", "birth date", "birthday", "dob", "born", "mobile", "geburtsdatum"];
-    const MAX_BYTES: usize = 256;
-    let lines = below[..below.floor_char_boundary(MAX_BYTES)]
-        .lines()
-        .skip(1)
-        .take_while(|line| !line.trim().is_empty());
-    lines.filter_map(|line| line.split_once(':')).any(|(label, _)| is_among(&LABELS, label.trim()))
-}
-
 /// Returns the address that a sentence goes on with: `12 Fore St, Truro TR1 2AB` before ` by Friday.`
 pub fn leading_address(text: &str) -> Vec<Range<usize>> {
     let rest = text.trim_start_matches([' ', ':']);
@@ -400,50 +237,4 @@ fn leading_street(address: &str) -> Option<&str> {
     };
     let starts = address.match_indices(' ').map(|(space, _)| &address[..space]);
     starts.filter(has_ending).find(|start| is_address(start))
-}
-
-/// Returns a street with its kind written out if that is abbreviated, and the reverse: `9 Ash Road` for `9 Ash Rd`.
-pub fn with_other_ending(street: &str) -> Option<String> {
-    for [one, other] in
-        [["straße ", "str. "], ["str. ", "straße "], ["Straße ", "Str. "], ["Str. ", "Straße "]]
-    {
-        if street.contains(one) {
-            return Some(street.replacen(one, other, 1));
-        }
-    }
-    // Polish leaves the kind out.
-    if let Some(name) = street.strip_prefix("ul. ") {
-        return Some(name.to_owned());
-    }
-    let (start, ending) = street.trim_end_matches('.').rsplit_once(' ')?;
-    let other = other_of(&ENDINGS, ending)?;
-    is_address(street).then(|| format!("{start} {other}"))
-}
-
-/// Returns a street with the direction after its number abbreviated, or the reverse: `9 N Ash Road` for `9 North Ash Road`.
-pub fn with_other_direction(street: &str) -> Option<String> {
-    let (number, rest) = street.split_once(' ')?;
-    let (direction, name) = rest.split_once(' ')?;
-    let other = other_of(&DIRECTIONS, direction.trim_end_matches('.'))?;
-    is_address(street).then(|| format!("{number} {other} {name}"))
-}
-
-/// Returns the other word of the pair that has this one.
-fn other_of(pairs: &[[&'static str; 2]], word: &str) -> Option<&'static str> {
-    pairs.iter().find_map(|pair| Some(pair[1 - pair.iter().position(|one| one.eq_ignore_ascii_case(word))?]))
-}
-
-/// Returns a street without the space before its house's number: `Lindenallee14`.
-pub fn with_attached_number(street: &str) -> Option<String> {
-    let (name, number) = street.rsplit_once(' ')?;
-    let is_number = number.starts_with(|first: char| first.is_ascii_digit());
-    (is_number && is_address(street)).then(|| format!("{name}{number}"))
-}
-
-/// Returns a street with a space before the letter of its house number: `Lindenweg 4 a`.
-#[must_use]
-pub fn with_detached_letter(street: &str) -> Option<String> {
-    let has_letter = matches!(street.as_bytes(), [.., b'0'..=b'9', b'a'..=b'z' | b'A'..=b'Z']);
-    let (rest, letter) = has_letter.then(|| street.split_at(street.len() - 1))?;
-    is_address(street).then(|| format!("{rest} {letter}"))
 }

@@ -1,0 +1,51 @@
+//! Gives the other spellings of a street.
+
+use super::{ENDINGS, is_address};
+
+const DIRECTIONS: [[&str; 2]; 4] = [["N", "North"], ["E", "East"], ["S", "South"], ["W", "West"]];
+
+/// Returns a street with its kind written out if that is abbreviated, and the reverse: `9 Ash Road` for `9 Ash Rd`.
+pub fn with_other_ending(street: &str) -> Option<String> {
+    for [one, other] in
+        [["straße ", "str. "], ["str. ", "straße "], ["Straße ", "Str. "], ["Str. ", "Straße "]]
+    {
+        if street.contains(one) {
+            return Some(street.replacen(one, other, 1));
+        }
+    }
+    // Polish leaves the kind out.
+    if let Some(name) = street.strip_prefix("ul. ") {
+        return Some(name.to_owned());
+    }
+    let (start, ending) = street.trim_end_matches('.').rsplit_once(' ')?;
+    let other = other_of(&ENDINGS, ending)?;
+    is_address(street).then(|| format!("{start} {other}"))
+}
+
+/// Returns a street with the direction after its number abbreviated, or the reverse: `9 N Ash Road` for `9 North Ash Road`.
+pub fn with_other_direction(street: &str) -> Option<String> {
+    let (number, rest) = street.split_once(' ')?;
+    let (direction, name) = rest.split_once(' ')?;
+    let other = other_of(&DIRECTIONS, direction.trim_end_matches('.'))?;
+    is_address(street).then(|| format!("{number} {other} {name}"))
+}
+
+/// Returns the other word of the pair that has this one.
+fn other_of(pairs: &[[&'static str; 2]], word: &str) -> Option<&'static str> {
+    pairs.iter().find_map(|pair| Some(pair[1 - pair.iter().position(|one| one.eq_ignore_ascii_case(word))?]))
+}
+
+/// Returns a street without the space before its house's number: `Lindenallee14`.
+pub fn with_attached_number(street: &str) -> Option<String> {
+    let (name, number) = street.rsplit_once(' ')?;
+    let is_number = number.starts_with(|first: char| first.is_ascii_digit());
+    (is_number && is_address(street)).then(|| format!("{name}{number}"))
+}
+
+/// Returns a street with a space before the letter of its house number: `Lindenweg 4 a`.
+#[must_use]
+pub fn with_detached_letter(street: &str) -> Option<String> {
+    let has_letter = matches!(street.as_bytes(), [.., b'0'..=b'9', b'a'..=b'z' | b'A'..=b'Z']);
+    let (rest, letter) = has_letter.then(|| street.split_at(street.len() - 1))?;
+    is_address(street).then(|| format!("{rest} {letter}"))
+}
