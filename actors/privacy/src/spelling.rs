@@ -68,7 +68,8 @@ impl Spelling {
         let before = raw[..token.span.start].strip_suffix(quote.as_bytes())?;
         let is_value = match before.trim_ascii_end().strip_suffix(b":") {
             Some(name) => name.trim_ascii_end().ends_with(quote.as_bytes()),
-            None => token.depth > 1 && !before.ends_with(b"\\"),
+            None if token.depth > 1 => !before.ends_with(b"\\"),
+            None => numbers::is_item(before, raw.get(token.span.end + quote.len()..)?),
         };
         let is_closed = raw[token.span.end..].starts_with(quote.as_bytes());
         (is_value && is_closed).then(|| before.len()..token.span.end + quote.len())

@@ -17,6 +17,7 @@ use super::{consent::has_basis, *};
 
 mod copies;
 mod covered;
+mod edits;
 mod encodings;
 mod erasure;
 mod hidden_values;

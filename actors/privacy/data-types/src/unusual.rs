@@ -18,7 +18,10 @@ pub fn is_literal(rule: &Rule, key: &str, text: &str, form: Form) -> bool {
     }
     // A repository's `full_name` is its owner's and its own.
     let is_double_name = key != "full_name" && names::is_slashed(value);
-    if rule.row.name == "PERSON" && (matches!(value, "Na" | "Nan" | "Nil") || is_double_name) {
+    // Old programs store an apostrophe with its escape.
+    let has_escape = || value.contains("\\'") && plausible::capitalised_name(&value.replace('\\', ""));
+    if rule.row.name == "PERSON" && (matches!(value, "Na" | "Nan" | "Nil") || is_double_name || has_escape())
+    {
         return true;
     }
     if rule.row.name == "DATE_OF_BIRTH" && is_day_and_month(value) {

@@ -8,7 +8,7 @@ mod attributes;
 mod below_things;
 mod captions;
 mod cells;
-mod certainty;
+pub(crate) mod certainty;
 mod contacts;
 mod declared;
 mod details;
@@ -333,7 +333,8 @@ impl<'d> Evidence<'d> {
     fn keep_all(&mut self, leaf: &Leaf<'_>) -> Result<(), Error> {
         while let Some(mut hit) = self.scratch.pop() {
             let value = hit.value(leaf.text);
-            hit.is_certain = certainty::is_certain(&hit, &value, certainty::form_of(&hit, leaf));
+            let is_half = hit.rule == rule_names::COLUMN && certainty::is_beside_other_half(&hit, leaf.text);
+            hit.is_certain = is_half || certainty::is_certain(&hit, &value, certainty::form_of(&hit, leaf));
             let hit = self.placed(leaf, hit);
             self.keep(self.leaves, hit, &value);
             self.marks += 1;

@@ -43,3 +43,10 @@ fn ends_with_key(text: &[u8], quote: &str) -> bool {
     let Some(name) = key.strip_suffix(quote.as_bytes()) else { return false };
     name.last().is_some_and(|last| !b"\\\"'".contains(last))
 }
+
+/// Returns whether a value stands as an item of a list does, in a piece of JSON. `before` and `after` lie in a JSON string.
+pub(super) fn is_item(before: &[u8], after: &[u8]) -> bool {
+    let is_opened =
+        matches!(before.trim_ascii_end(), [.., b'[' | b','] | [.., b'\\', b'n']) || before.ends_with(b"  ");
+    is_opened && matches!(after.trim_ascii_start(), [b']' | b',' | b'"', ..] | [b'\\', b'n' | b'r', ..])
+}

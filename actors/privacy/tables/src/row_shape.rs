@@ -78,6 +78,13 @@ impl RowShape {
         shapes
     }
 
+    /// Returns the letters that it would have without its last words, as most rows have no note. It needs an e-mail address.
+    #[must_use]
+    pub fn when_last_is_empty(&self) -> Option<String> {
+        let others = self.letters.strip_suffix(WORDS).filter(|others| others.contains('m'))?;
+        Some(format!("{others}{EMPTY}"))
+    }
+
     /// Returns the letters that it would have with one number grouped in another way, as phone numbers are.
     pub fn when_regrouped(&self) -> impl Iterator<Item = String> {
         self.letters.match_indices(['n', 'x']).map(|(at, kind)| {

@@ -157,7 +157,7 @@ pub(super) static ROWS: &[Row] = &[
     // Passwords in URLs are found in `addresses`.
     PASSWORD.check(plausible::password).fields("password|passwd|dbpasswd|passwrd|pswd|pword|passphrase|passcode|password hash|pw hash|pwd hash|pass hash|passwd hash|password digest|security answer|secret answer|\
             db pass|database pass|smtp pass|mail pass|email pass|user pass|admin pass|root pass|ftp pass|ssh pass|sudo pass|become pass|vault pass|auth pass|login pass|mysql pass|\
-            postgres pass|pg pass|redis pass|redis auth|rediscli auth|mongo pass|default pass|key pass|store pass|require pass|db pw|redis pw|mysql pw|postgres pw|pg pw|mongo pw|smtp pw|mail pw|ftp pw|ldap pw|user pw|admin pw|root pw|bind pw|\
+            postgres pass|pg pass|redis pass|redis auth|rediscli auth|mongo pass|default pass|key pass|store pass|require pass|db pw|temp pw|tmp pw|initial pw|new pw|old pw|redis pw|mysql pw|postgres pw|pg pw|mongo pw|smtp pw|mail pw|ftp pw|ldap pw|user pw|admin pw|root pw|bind pw|\
             bind credential")
         .examples(&["DB_PASSWORD=«hunter22»", "postgres://app:«s3cr@t»@db.example/app", "password = read_password()", "password: ${PASSWORD}", "password: must be long"]),
     PASSWORD.check(plausible::password_not_path).fields("pwd|db pwd|sql pwd|ftp pwd|smtp pwd|mail pwd|ldap pwd|user pwd|admin pwd|root pwd|login pwd")

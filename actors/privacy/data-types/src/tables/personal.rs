@@ -150,7 +150,7 @@ pub(super) static ROWS: &[Row] = &[
     row("IBAN_CODE", "", IDENTIFIER).at("?31|?38").alone(0.9, r"\?3[18](?<v>[A-Z]{2}\d\d[A-Z0-9]{11,29})(?<r>)").check(checksums::iban)
         .examples(&[":86:177?20Miete?31«DE02120300000000202051»?34997"]),
     row("US_BANK_NUMBER", "a bank account number", IDENTIFIER).shape(r"\d{6,17}").context("bank account|checking account|savings account|account number|acct")
-        .fields("bank account|bank acct|checking account|checking acct|savings account|savings acct|account number|account no|account num|acct number|acct no|acct num|account nbr|acct nbr|a c no|a c number|acc no|acc number|\
+        .fields("bank account|bank a c|bank acct|checking account|checking acct|savings account|savings acct|account number|account no|account num|acct number|acct no|acct num|account nbr|acct nbr|a c no|a c number|acc no|acc number|\
             counterparty account|beneficiary account|payee account")
         .weak_fields("acct|konto|kto|compte|cuenta|conta|conto|rekening").examples(&["bank account «000123456789»", "account 123456789"]),
     // A British account after its sort code.

@@ -3,7 +3,9 @@
 use aesp_decode::json::Leaf;
 use aesp_records::Form;
 use aesp_scan::{Basis, Hit, rule_names};
-use aesp_values::{everyday, names, passwords, plausible, source_code};
+use aesp_values::{everyday, names, passphrases, passwords, plausible, source_code};
+
+use crate::remembered::parts::is_telling_word;
 
 /// A less confident form is also that of other numbers.
 pub(super) const WELL_FORMED: f32 = 0.6;
@@ -11,6 +13,8 @@ pub(super) const WELL_FORMED: f32 = 0.6;
 const MIN_SECRET_LETTERS: usize = 8;
 /// How far before a value its comment begins at most.
 const COMMENT_BYTES: usize = 160;
+/// How far the cell beside a name reaches at most.
+const NEIGHBOUR_BYTES: usize = 64;
 /// A longer run of letters and digits is random.
 const MAX_WORD_BYTES: usize = 24;
 /// A shorter number is also many other things'.
@@ -111,9 +115,28 @@ fn is_secret(value: &str, form: Form) -> bool {
         _ if value.bytes().all(|byte| byte.is_ascii_digit()) => form != Form::Literal,
         _ if passwords::is_unspeakable(value) => true,
         Form::Prose if is_word(value) => false,
+        Form::Prose if passphrases::is_hyphenated(value) => true,
         _ if !is_identifier(value) => true,
         Form::Data if is_plain_word(value) => false,
         Form::Data => value.len() >= MIN_SECRET_LETTERS && !everyday::is_everyday(value),
         Form::Literal | Form::Prose => false,
     }
+}
+
+/// Returns whether one word, beside the other half of its name, means its person elsewhere too.
+pub(crate) fn is_telling_half(word: &str) -> bool {
+    word.starts_with(char::is_uppercase) && !word.contains(' ') && is_telling_word(word, word)
+}
+
+/// Returns whether a name in a row without a header is such a word, and a capitalised cell beside it may be its other half.
+pub(crate) fn is_beside_other_half(hit: &Hit<'_>, text: &str) -> bool {
+    let is_in_word = |sign: char| sign.is_alphabetic() || "-'".contains(sign);
+    let is_border = |sign: char| ",;\t|\" ".contains(sign);
+    let before = &text[text.ceil_char_boundary(hit.start.saturating_sub(NEIGHBOUR_BYTES))..hit.start];
+    let after = &text[hit.end..text.floor_char_boundary(hit.end + NEIGHBOUR_BYTES)];
+    let previous = before.trim_end_matches(is_border).rsplit(|sign| !is_in_word(sign)).next();
+    let next = after.trim_start_matches(is_border).split(|sign| !is_in_word(sign)).next();
+    hit.data_type.name == "PERSON"
+        && is_telling_half(&text[hit.start..hit.end])
+        && previous.into_iter().chain(next).any(|word| word.starts_with(char::is_uppercase))
 }

@@ -20,8 +20,8 @@ use super::{
     attributes, below_things, certainty, document_numbers,
     goods::{self, Orders, OwnName},
     scope::{
-        ADDRESS, COUNTED, HOLDS_NAMES, NAMED, OF_OBJECT, OF_PERSON, OF_PLACE, PAIR, PERSONAL, PERSONAL_KEY,
-        PERSONAL_NULL, SUPPLIED, Scope, THING,
+        ADDRESS, COUNTED, HALF_NAMED, HOLDS_NAMES, NAMED, OF_OBJECT, OF_PERSON, OF_PLACE, PAIR, PERSONAL,
+        PERSONAL_KEY, PERSONAL_NULL, SUPPLIED, Scope, THING,
     },
     unlisted::{Candidate, Tally},
 };
@@ -487,7 +487,10 @@ impl<'d> Evidence<'d> {
         let values = take(&mut self.doubts.values);
         let value = &values[doubt.value.clone()];
         let mut hit = doubt.hit.by(rule);
-        hit.is_certain = certainty::is_certain(&hit, value, doubt.form);
+        let is_half =
+            doubt.kind == Kind::Name && doubt.form == Form::Data && doubt.shows & (NAMED | HALF_NAMED) != 0;
+        hit.is_certain =
+            certainty::is_certain(&hit, value, doubt.form) || (is_half && certainty::is_telling_half(value));
         self.keep(doubt.leaf, hit, value);
         self.doubts.values = values;
     }

@@ -70,6 +70,8 @@ pub(super) const SUPPLIED: u32 = 1 << 20;
 pub(super) const PERSONAL_NULL: u32 = 1 << 21;
 /// A number under `email`, which counts messages.
 pub(super) const COUNTED: u32 = 1 << 22;
+/// A name under a key such as `last`, which is one only beside its other half.
+pub(super) const HALF_NAMED: u32 = 1 << 23;
 /// What a wrapper passes on.
 const ABOUT_PERSON: u32 = PERSONAL | NAMES_PERSON | ADDRESS | PERSONAL_KEY | NAMED | BORN;
 

@@ -21,7 +21,10 @@ use super::{
     Evidence, contacts, details, document_numbers,
     doubts::Kind,
     goods,
-    scope::{ADDRESS, BORN, COUNTED, IN_DEPARTMENT, IN_SHOP, NAMED, NAMES_PERSON, PERSONAL, SUPPLIED, Scope},
+    scope::{
+        ADDRESS, BORN, COUNTED, HALF_NAMED, IN_DEPARTMENT, IN_SHOP, NAMED, NAMES_PERSON, PERSONAL, SUPPLIED,
+        Scope,
+    },
     unlisted::{self, Candidate},
 };
 use crate::{Error, Place, labels::Labels, schema::Declared};
@@ -158,6 +161,8 @@ impl<'d> Evidence<'d> {
             (Some(rule), _) => {
                 if unlisted::is_first_name(name(), leaf.text) {
                     scope.shows |= PERSONAL;
+                } else if is_among(&["last", "family", "ln"], name()) {
+                    scope.shows |= HALF_NAMED;
                 }
                 self.weak(scope, rule, leaf)
             }

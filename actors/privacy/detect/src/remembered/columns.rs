@@ -12,7 +12,7 @@ use super::{
     cells::{BY_HEADING, cell_hit},
     lines,
 };
-use crate::{DataType, Detector};
+use crate::{DataType, Detector, evidence::certainty::is_beside_other_half};
 
 /// How many of a row's numbers are tried in another grouping.
 const MAX_REGROUPED: usize = 8;
@@ -96,6 +96,7 @@ impl Remembered {
         }
         let mut similar = table[0].when_filled();
         similar.extend(table[0].when_regrouped().take(MAX_REGROUPED));
+        similar.extend(table[0].when_last_is_empty());
         let shapes: AHashSet<&String> = table.iter().map(|row| &row.letters).chain(&similar).collect();
         for column in 0..table[0].cells.len() {
             let types =
@@ -132,5 +133,7 @@ fn uncovered<'d>(text: &str, cell: Hit<'d>, hits: &[Hit<'_>]) -> Vec<Hit<'d>> {
     let later = &hits[hits.partition_point(|hit| hit.end <= cell.start)..];
     let inside = later.iter().take_while(|hit| hit.start < cell.end).map(|hit| hit.start..hit.end);
     let pieces = lists::without(text, cell.start..cell.end, inside);
-    pieces.into_iter().map(|piece| cell_hit(piece, cell.data_type)).collect()
+    let hits = pieces.into_iter().map(|piece| cell_hit(piece, cell.data_type));
+    // Later results may have such a name without its row.
+    hits.map(|hit| Hit { is_certain: is_beside_other_half(&hit, text), ..hit }).collect()
 }

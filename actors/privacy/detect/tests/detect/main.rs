@@ -38,6 +38,7 @@ mod folded_lines;
 mod formats;
 mod free_text;
 mod groups;
+mod halves_of_names;
 mod headed;
 mod headers;
 mod headless;

@@ -390,3 +390,8 @@ fn a_token_in_place_of_a_urls_user_is_masked() {
         "url = https://acme@dev.azure.com/acme/web/_git/web",
     ]);
 }
+
+#[test]
+fn a_login_may_have_a_third_argument() {
+    check_texts(&["conn.login('ann', '«PASSWORD Bluetiger7»', cb);"]);
+}

@@ -179,3 +179,8 @@ fn a_decorated_heading_gives_its_key() {
     check_texts(&["<table><tr><th><button>Product<br>name ▲</button></th><th>Email</th></tr>\
         <tr><td>Blue Heron</td><td>«EMAIL_ADDRESS x@example.org»</td></tr></table>"]);
 }
+
+#[test]
+fn a_name_may_have_an_escaped_apostrophe() {
+    check_texts(&["{\"last_name\": \"«PERSON O\\\\'Brien»\"}"]);
+}

@@ -359,6 +359,12 @@ impl<'t> Reader<'t, '_, '_> {
         let is_whole = match (self.frame.items, next) {
             (_, Next::Operator) => false,
             (_, Next::Colon) => clause.is_conditional || clause.is_control(),
+            // A callback or options may follow.
+            (Items::Login, _)
+                if is_positional && self.input.text[token.inside.clone()].contains(char::is_numeric) =>
+            {
+                true
+            }
             (Items::Sole | Items::Pair | Items::Login, _) if is_positional => next == Next::Closer,
             (Items::Tuple, _) if is_positional => {
                 next == Next::Closer && self.input.text[token.inside.clone()].contains(char::is_numeric)

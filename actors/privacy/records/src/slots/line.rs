@@ -207,13 +207,17 @@ impl<'t> Line<'t> {
             None if self.kind == Kind::Variable => Slot::Variable,
             None if opens_template(&self.text[..span.start]) => Slot::Template,
             None if span.end == self.text.len() => setting(&self.text[..span.start]).unwrap_or(Slot::Plain),
+            None if is_dotted_property(&self.text[..span.start]) => Slot::Property,
             None => Slot::Plain,
         }
     }
 
     fn is_quoted_setting(&self, span: &Range<usize>) -> bool {
         let key = self.text[..span.start].strip_suffix('\'');
-        self.text.get(span.end..) == Some("'") && key.and_then(setting) == Some(Slot::Setting)
+        let rest = self.text.get(span.end..).and_then(|rest| rest.strip_prefix('\''));
+        let ends_value =
+            |rest: &str| rest.is_empty() || (rest.starts_with(' ') && rest.trim_start().starts_with('#'));
+        rest.is_some_and(ends_value) && key.and_then(setting) == Some(Slot::Setting)
     }
 
     /// Returns the slot of a member's string in single quotes.
@@ -292,9 +296,16 @@ fn is_command(line: &str) -> bool {
 pub(super) fn setting(before: &str) -> Option<Slot> {
     let head = before.trim().trim_start_matches("- ");
     let sign = head.chars().next_back().filter(|sign| matches!(sign, ':' | '='))?;
-    let key = head[..head.len() - 1].trim_end();
+    // A property that is commented out may come back.
+    let marks: &[char] = if sign == '=' { &['#', '!', ' '] } else { &[] };
+    let key = head[..head.len() - 1].trim_end().trim_start_matches(marks);
     let is_key = key.bytes().all(|byte| byte.is_ascii_alphanumeric() || b"_-.".contains(&byte));
     let is_label = key.starts_with(char::is_uppercase) && key.contains(char::is_lowercase);
     let slot = if sign == ':' { Slot::Setting } else { Slot::Property };
     (is_key && !key.is_empty() && !is_label).then_some(slot)
+}
+
+/// Returns whether a value follows a key such as `db.password=`, which is a property's whatever follows the value.
+fn is_dotted_property(before: &str) -> bool {
+    before.len() <= TAG_BYTES && before.contains('.') && setting(before) == Some(Slot::Property)
 }
