@@ -4,9 +4,9 @@
 #[rustfmt::skip]
 pub static TRANSLATIONS: &[(&str, &str)] = &[
     ("first name", "Vorname|Vornamen|Rufname|prénom|nombre de pila|primer nombre|segundo nombre|primeiro nome|nome próprio|nome di battesimo|\
-        voornaam|voornamen|roepnaam|imię|imiona|förnamn|fornavn|etunimi|křestní jméno|keresztnév|prenume|отчество|по батькові|\
+        voornaam|voornamen|roepnaam|imię|imiona|förnamn|tilltalsnamn|kutsumanimi|fornavn|etunimi|křestní jméno|keresztnév|prenume|отчество|по батькові|\
         下の名前|名字|メイ"),
-    ("last name", "Nachname|Familienname|Zuname|Geburtsname|Geb.-Name|Mädchenname|nom de famille|nom de naissance|nom d'usage|nom de jeune fille|apellido|\
+    ("last name", "Nachname|Familienname|Familiennamen|Fam.-Name|married name|nom d'épouse|släktnamn|slektsnavn|Zuname|Geburtsname|Geb.-Name|Mädchenname|nom de famille|nom de naissance|nom d'usage|nom de jeune fille|apellido|\
         nom famille|nom naissance|nom usage|nom patronymique|nom marital|nom jf|ape paterno|ape materno|cognome nascita|geslachtsnaam|\
         apellido paterno|apellido materno|sobrenome|apelido|último nome|cognome|achternaam|familienaam|nazwisko|nazwisko panieńskie|efternamn|\
         meisjesnaam|nazwisko rodowe|efternavn|etternavn|sukunimi|příjmení|priezvisko|vezetéknév|nume de familie|επώνυμο|soyad|soyadı|soyisim|фамилия|прізвище|\
@@ -16,7 +16,7 @@ pub static TRANSLATIONS: &[(&str, &str)] = &[
         nome da mãe|nome do pai|nome mãe|nome pai|nome social|imię ojca|imię matki|nombre de la madre|nombre del padre"),
     ("name", "nom|nombre|nome|naam|namn|navn|nimi|jméno|név|nume|όνομα|ad|adı|isim|имя|ім'я|名|名前|성"),
     ("nickname", "Spitzname|surnom|apodo|soprannome|bijnaam|pseudonim|ニックネーム|昵称|暱稱|닉네임"),
-    ("date of birth", "Geburtsdatum|Geburtstag|Geb.-Datum|Geb.-Dat.|geboren|geboren am|date de naissance|date naissance|né le|née le|né(e) le|\
+    ("date of birth", "Geburtsdatum|Geburtsdat.|Geburtstag|geboortedag|bursdag|Geb.-Datum|Geb.-Dat.|geboren|geboren am|date de naissance|date naissance|né le|née le|né(e) le|\
         fecha de nacimiento|fecha nacimiento|fecha nac|fec nac|fec nacimiento|fch nac|dt naissance|F. nac.|fecha de nac|F. nacimiento|geb. am|geb.|date naiss|data ur.|data nasc|data de nasc|Дата рожд|\
         cumpleaños|data de nascimento|data nascimento|dt nascimento|dt nasc|nato il|nata il|data di nascita|data nascita|\
         geboortedatum|data urodzenia|födelsedatum|födelsedag|född|født|fødselsdag|syntymäpäivä|syntynyt|DDN|compleanno|verjaardag|urodziny|data de aniversário|\
@@ -25,7 +25,7 @@ pub static TRANSLATIONS: &[(&str, &str)] = &[
         出生年月|生日|생년월일|생일"),
     ("street", "Straße|Straße und Hausnummer|Straße Hausnummer|Straße u Nr|Straße und Nr|Straße Nr|Straße u Hausnummer|Str Nr|Straße Hausnr|Anschrift|Adresszeile|Adresszusatz|Postfach|rue|boîte postale|\
         complément d'adresse|calle|calle y número|domicilio|apartado postal|rua|logradouro|morada|caixa postal|casella postale|straat|\
-        straatnaam|postbus|ulica|gatuadress|gateadresse|katuosoite|lähiosoite|ulice|utca|strada|οδός|sokak|cadde|улица|вулиця|住所|番地|街道|\
+        straatnaam|postbus|ulica|ulica i numer|woonadres|hemadress|kotiosoite|gatuadress|gateadresse|katuosoite|lähiosoite|ulice|utca|strada|οδός|sokak|cadde|улица|вулиця|住所|番地|街道|\
         详细地址|住址"),
     ("address", "Adresse|Adressen|adresse postale|adresse ligne|dirección|dirección postal|endereço|indirizzo|adres|adres zamieszkania|adress|osoite|adresa|bydliště|bydlisko|\
         lakcím|διεύθυνση|adresi|адрес|адрес проживания|адрес регистрации|адреса|地址|주소"),
@@ -42,7 +42,7 @@ pub static TRANSLATIONS: &[(&str, &str)] = &[
     ("mobile", "Handy|mobil|Telefax|portable|móvil|mobiel|GSM|komórka|мобильный|моб|сотовый|тел|факс|cel"),
     ("email", "courriel|correo|correo electrónico|posta elettronica|e-posta|e-post|sähköposti|почта|メール|メールアドレス|邮箱|电子邮件|\
         電子郵件|이메일"),
-    ("password", "Passwort|Kennwort|WLAN-Schlüssel|Netzwerkschlüssel|Sicherheitsschlüssel|mot de passe|contraseña|clave de acceso|senha|palavra-passe|parola d'ordine|wachtwoord|hasło|lösenord|\
+    ("password", "Passwort|Kennwort|WLAN-Schlüssel|Netzwerkschlüssel|Zugangscode|code d'accès|Sicherheitsschlüssel|mot de passe|contraseña|clave de acceso|senha|palavra-passe|parola d'ordine|wachtwoord|hasło|lösenord|\
         passord|adgangskode|salasana|heslo|jelszó|parola|κωδικός πρόσβασης|şifre|şifresi|пароль|пароля|パスワード|暗証番号|密码|密碼|口令|\
         비밀번호|패스워드|암호|mdp"),
     ("api key", "API-Schlüssel|API-Schluessel|clé API|clé d'API|clave API|clave de API|chave API|chave de API|chiave API|API-sleutel|klucz API"),
@@ -72,6 +72,15 @@ pub static TRANSLATIONS: &[(&str, &str)] = &[
     ("phone", "الهاتف|تلفن|الجوال|טלפון|נייד|फ़ोन|फोन|मोबाइल|โทรศัพท์|เบอร์โทร|เบอร์โทรศัพท์|điện thoại|telepon|nomor hp|no hp"),
     ("password", "كلمة المرور|رمز عبور|كلمة السر|סיסמה|पासवर्ड|mật khẩu|kata sandi"),
     ("national id", "رقم الهوية|תעודת זהות|CCCD|CMND|nomor ktp|no ktp"),
+
+    // Those of Bulgarian, Catalan, Croatian, Estonian, Latvian, Lithuanian, Malay and Slovene.
+    ("first name", "eesnimi|собствено име"),
+    ("last name", "презиме|cognom|cognoms|prezime|perekonnanimi|uzvārds|pavardė|nama akhir|priimek"),
+    ("name", "име|ime|vārds|vardas"),
+    ("date of birth", "дата на раждане|data de naixement|data naixement|datum rođenja|sünniaeg|sünnikuupäev|dzimšanas datums|gimimo data|\
+        tarikh lahir|datum rojstva"),
+    ("address", "adreça|aadress|adrese|adresas|naslov"),
+    ("password", "парола|contrasenya|lozinka|parool|slaptažodis|kata laluan|geslo"),
 
     // The fields of SAP's personnel data.
     ("first name", "VORNA"),

@@ -29,7 +29,7 @@ struct Turn {
     /// Whether a time or a tag shows that it is a turn, and not a label such as `Action Items:`.
     is_marked: bool,
     has_given_name: bool,
-    /// Whether it has the date and time of a messenger's export, which programs' logs don't use.
+    /// Whether it has the date and time of a messenger's export or WebVTT's tag, which programs' logs don't use.
     is_of_messenger: bool,
 }
 
@@ -71,7 +71,8 @@ fn turn(text: &str, line: Range<usize>) -> Option<Turn> {
         name: span,
         is_marked: found[0].iter().any(|byte| byte.is_ascii_digit() || *byte == b'<'),
         has_given_name: given_names::has_given_name(name),
-        is_of_messenger: MESSENGER.is_match(head) && !everyday::has_business_word(name),
+        is_of_messenger: (MESSENGER.is_match(head) || head.starts_with(b"<v"))
+            && !everyday::has_business_word(name),
     })
 }
 

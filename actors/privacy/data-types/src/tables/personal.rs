@@ -65,7 +65,7 @@ pub(super) static ROWS: &[Row] = &[
         .examples(&["caller: «07700900444»", "callee: main"]),
     // Alone it also measures acidity.
     PHONE.check(|value| plausible::phone(value) && !value.contains(char::is_alphabetic)).fields("ph").weak_fields("phn").examples(&["Ph: «4155550132»", "ph: 7.4"]),
-    PERSON.check(couples::name_or_couple).weak_fields("name|display name|first|last|middle|given|family|cn|common name|fname|fn|ln|nickname|known as|aka|former name|card name")
+    PERSON.check(couples::name_or_couple).weak_fields("name|display name|first|last|middle|given|family|cn|common name|fname|fn|ln|nickname|known as|aka|former name|previous name|second name|card name")
         .fields("first name|last name|middle name|given name|christian name|family name|surname|forename|maiden name|legal name|real name|preferred name|\
             lname|mname|pt name|name first|name last|name middle|last name prev|name on card|additional name|ename|cust fnm|cust lnm|emp fnm|emp lnm|first nm|frst nm|fst nm|last nm|lst nm|middle nm|mid nm|nachn|file as|gecos|ship name|credit card name|cc name|unstructured name")
         .examples(&["firstName: «Ada»", "customer_name='«Ada de Byron»'", "Name: «Ada Byron»\nBorn: 1815", "file_name: Report", "first_name: None"]),

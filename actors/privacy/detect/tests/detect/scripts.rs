@@ -35,3 +35,12 @@ fn a_surname_stays_hidden_in_its_other_cases() {
     }
     assert_eq!(later("call Nowakowski today"), "call Nowakowski today");
 }
+
+#[test]
+fn the_commonest_keys_of_further_european_languages_are_known() {
+    check_texts(&[
+        "Ime;Prezime;Datum rođenja\n«PERSON Vesna»;«PERSON Horvat»;«DATE_OF_BIRTH 14.03.1981»\n",
+        "Eesnimi;Perekonnanimi;Sünniaeg;Parool\n«PERSON Kadri»;«PERSON Tamm»;«DATE_OF_BIRTH 14.03.1981»;«PASSWORD Bluetiger7»\n",
+        "Vardas;Pavardė;Gimimo data\n«PERSON Rūta»;«PERSON Kazlauskienė»;«DATE_OF_BIRTH 1981-03-14»\n",
+    ]);
+}

@@ -114,3 +114,10 @@ fn a_cell_has_the_label_that_a_small_screen_shows() {
         "<tr><td data-label=\"Last name\">«PERSON Trewin»</td><td data-label=\"Plan\">Gold</td></tr>",
     ]);
 }
+
+#[test]
+fn a_voice_of_webvtt_needs_no_common_given_name() {
+    check_texts(&[
+        "WEBVTT\n\n00:01.000 --> 00:04.000\n<v «PERSON Soizic Kerbrat»>Hello\n\n00:05.000 --> 00:06.000\n<v «PERSON Tiberiu Vlaicu»>Hi\n",
+    ]);
+}

@@ -40,7 +40,7 @@ const FOREIGN: [(&str, &str, &str); 7] = [
     ("LOCATION", "Elm Rd 7", "Straße|Endereço|Indirizzo|Dirección de envío|Rechnungsadresse|Адрес доставки|住所|주소"),
     ("LOCATION", "14467", "PLZ|CP|Code postal|Código Postal|郵便番号"),
     ("PHONE_NUMBER", "5550132", "Téléphone|Téléphone fixe|Telefonnummer|Número de teléfono|telefono_cliente|Номер телефона|電話番号|手机号码|전화번호"),
-    ("", "Quill", "Имя файла|Фамилиа|Парола|商品名|파일 이름|姓別|密度|パスポ"),
+    ("", "Quill", "Имя файла|Фамилиа|Паролъ|商品名|파일 이름|姓別|密度|パスポ"),
 ];
 
 #[test]
