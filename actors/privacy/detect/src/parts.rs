@@ -362,6 +362,12 @@ impl<'f> Tree<'f> {
             Relation::Detail if list.children > MAX_DETAILS => {
                 node.person.mail.or(node.person.name).is_some() || !has_more
             }
+            // The cards of a document that is nobody's record may each have a holder.
+            Relation::Detail
+                if node.part.is_record && record.person.mail.is_none() && node.person.name.is_some() =>
+            {
+                !has_more || node.person.differs_from(record.person, true)
+            }
             Relation::Detail => !has_more,
             _ => !record.person.is_known || node.person.differs_from(record.person, is_sole || is_one_name),
         };

@@ -136,7 +136,12 @@ impl Messages<'_, '_, '_> {
             self.writer.open(None, Container::Record, span.start);
         }
         for person in wanted {
-            self.person(person.role, person.fields, &fields);
+            let role = if person.is_patient(|number| fields.get(number).map(|field| &text[field.clone()])) {
+                Role::Patient
+            } else {
+                person.role
+            };
+            self.person(role, person.fields, &fields);
         }
         match (id, &fields[..]) {
             ("OBX", [_, _, kind, name, _, value, ..]) => self.observation(kind, name, value),

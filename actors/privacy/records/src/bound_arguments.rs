@@ -24,20 +24,43 @@ pub(crate) fn read<'t>(input: Input<'t, '_>, string: Range<usize>, records: &mut
     };
     let columns = bound_columns(statement);
     let first = rest.trim_ascii_start();
-    let list = first.strip_prefix('[').map(str::trim_ascii_start).filter(|rows| rows.starts_with(['(', '[']));
-    // Without brackets of their own, the arguments follow the comma.
-    let mut opener = if first.starts_with(['(', '[']) { list.unwrap_or(first).len() } else { rest.len() + 1 };
-    while let Some(row) = tuples::arguments(text, text.len() - opener) {
-        records.open(None, Container::Record, row.span.start);
-        for (column, span) in columns.iter().zip(row.cells) {
-            let key = Some(Cow::Borrowed(*column));
-            records.value(Value { key, span, form: Form::Literal, escapes: Escapes::Backslash });
-        }
-        records.close(row.span.end);
-        let next = text[row.span.end..].trim_start_matches([',', ' ', '\t', '\r', '\n']);
-        if list.is_none() || !next.starts_with(['(', '[']) {
-            return;
-        }
-        opener = next.len();
+    if add_rows(text, text.len() - first.len(), &columns, records).is_none() {
+        // Without brackets of their own, the arguments follow the comma.
+        let opener = if first.starts_with(['(', '[']) { first.len() } else { rest.len() + 1 };
+        add_row(text, text.len() - opener, &columns, records);
     }
+}
+
+/// Adds the rows of the list that begins at an offset. Returns where the last one ends, if it is a list of rows.
+pub(crate) fn add_rows<'t>(
+    text: &'t str,
+    start: usize,
+    columns: &[&'t str],
+    records: &mut Records<'t>,
+) -> Option<usize> {
+    let mut next = text[start..].strip_prefix('[')?.trim_ascii_start();
+    let mut end = None;
+    while next.starts_with(['(', '['])
+        && let Some(row_end) = add_row(text, text.len() - next.len(), columns, records)
+    {
+        end = Some(row_end);
+        next = text[row_end..].trim_start_matches([',', ' ', '\t', '\r', '\n']);
+    }
+    end
+}
+
+fn add_row<'t>(
+    text: &'t str,
+    opener: usize,
+    columns: &[&'t str],
+    records: &mut Records<'t>,
+) -> Option<usize> {
+    let row = tuples::arguments(text, opener)?;
+    records.open(None, Container::Record, row.span.start);
+    for (column, span) in columns.iter().zip(row.cells) {
+        let key = Some(Cow::Borrowed(*column));
+        records.value(Value { key, span, form: Form::Literal, escapes: Escapes::Backslash });
+    }
+    records.close(row.span.end);
+    Some(row.span.end)
 }

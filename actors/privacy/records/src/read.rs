@@ -27,7 +27,7 @@ use self::{
 use crate::{
     bound_arguments,
     code::{self, Language, Passage, Role, Syntax},
-    config, dashes, database_logs, escaped_json, forms, headed, leaders, printed_strings, redis,
+    config, dashes, database_logs, escaped_json, forms, headed, leaders, named_rows, printed_strings, redis,
     side_by_side, sql_cases, statement_logs,
 };
 
@@ -230,6 +230,7 @@ fn read_plain<'t>(input: Input<'t, '_>, named: Option<Syntax>, depth: usize, rec
     database_logs::violated_keys(input, records);
     database_logs::parameters(input, records);
     sql_cases::read(input, records);
+    named_rows::read(input, records);
     multipart::fields(input, records);
     php::read(input, records);
     config::new_values(input, records);

@@ -215,3 +215,19 @@ async fn a_line_that_begins_with_a_name_is_about_that_person_alone() {
     let list = format!("- Sarah Jones: {ADA}\n- John Smith: {PHONE}\n- Plumber, IBAN: NL91ABNA0417164300\n");
     assert_eq!(left_after_her_erasure(&list).await, [PHONE, "John Smith", "NL91ABNA0417164300"]);
 }
+
+#[tokio::test]
+async fn her_card_goes_although_its_list_has_his_too() {
+    let users =
+        r#"[{"email":"ada@example.org","name":"Ada Ukena"},{"email":"mv@example.org","name":"Meint Voss"}]"#;
+    let cards = r#"[{"number":"4242424242424242","holder":"Ada Ukena"},{"number":"5105105105105100","holder":"Meint Voss"}]"#;
+    let left = left_after_her_erasure(&format!(r#"{{"users":{users},"cards":{cards}}}"#)).await;
+    assert_eq!(left, ["5105105105105100", "Meint Voss", "mv@example.org"]);
+}
+
+#[tokio::test]
+async fn a_patient_who_is_insured_herself_is_erased_below_her_next_of_kin() {
+    let message = "MSH|^~\\&|A|B|C|D|20240101||ADT^A01|1|P|2.5\nPID|1||778802^^^H^MR||Claassen^Talea||19430304|F|||||^^^ada@example.org\n\
+        NK1|1|Coordes^Wiard|SPO||4155550178\nIN1|1|X||||||||||||||Claassen^Talea|SEL|19430304\n";
+    assert_eq!(left_after_her_erasure(message).await, ["4155550178", "Coordes", "Wiard"]);
+}

@@ -25,7 +25,7 @@ fn is_header(table: &Table<'_>, at: usize, vocabulary: &dyn Vocabulary) -> bool 
     let above = at.checked_sub(1).map_or(&table.header, |before| &table.rows[before]);
     let is_set_apart = above.filled().all(shape::is_null) || above.first().ends_with(':');
     let is_heading = |text: &str| shape::is_label(text) && !has_digit(text) && !text.ends_with(':');
-    let is_near_top = at < SAMPLE_ROWS && !table.names_fields();
+    let is_near_top = at < SAMPLE_ROWS && !table.names_fields() && !table.describes_first_column();
     if !(is_set_apart || is_near_top) || !row.filled().all(is_heading) || table.repeats_header(row) {
         return false;
     }

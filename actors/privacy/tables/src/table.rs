@@ -5,7 +5,7 @@ use std::{borrow::Cow, ops::Range};
 use aesp_record_model::{
     Container, Escapes, Form, Records, Value, Vocabulary,
     headings::{completed, undecorated},
-    words::has_digit,
+    words::{begins_with, has_digit, is_among},
 };
 
 use super::{
@@ -226,6 +226,16 @@ impl<'t> Table<'t> {
         let has = |test: fn(&str) -> bool| self.keys.iter().any(|key| test(key));
         let is_described = has(shape::is_key_heading) && has(transposed::describes_fields);
         self.width() > 2 && !has(str::is_empty) && (has(shape::is_value_heading) || is_described)
+    }
+
+    /// Returns whether the first column has the names of fields, which the others translate, rename or describe.
+    pub(super) fn describes_first_column(&self) -> bool {
+        let [corner, others @ ..] = &self.keys[..] else { return false };
+        let is_heading = |key: &str| !key.is_empty() && !has_digit(key) && !shape::is_value_heading(key);
+        let is_mapping = is_among(&["source", "source_column", "source_field"], corner)
+            && others.iter().any(|key| begins_with(key, "target") || begins_with(key, "dest"));
+        let has_fields = is_among(&["key", "parameter", "field", "column", "attribute", "property"], corner);
+        (is_mapping || has_fields) && others.iter().all(|key| is_heading(key))
     }
 
     pub(super) fn repeats_header(&self, row: &Row<'_>) -> bool {

@@ -45,6 +45,7 @@ impl Date {
         let year = text[digits.clone()].parse().ok()?;
         Self::after_year(text, year, &digits)
             .or_else(|| Self::before_year(text, year, &digits))
+            .or_else(|| Self::before_named_month(text, year, &digits))
             .or_else(|| Self::without_signs(text, year, &digits))
             .or_else(|| Self::with_units(text, year, &digits))
             .or_else(|| Self::as_arguments(text, year, &digits))
@@ -57,7 +58,9 @@ impl Date {
         let year = if digits.len() == 2 { number(&text[digits.clone()]) } else { None };
         let years = year.into_iter().flat_map(|year| [1900, 2000].map(|century| century + u16::from(year)));
         years
-            .filter_map(move |year| Self::before_year(text, year, &digits))
+            .filter_map(move |year| {
+                Self::before_year(text, year, &digits).or_else(|| Self::without_signs(text, year, &digits))
+            })
             .filter(|date| date.is_valid(text))
     }
 
@@ -65,6 +68,20 @@ impl Date {
         let is_day = (1..=31).contains(&self.day);
         let is_month = (1..=12).contains(&self.month) || (self.is_ambiguous && self.day <= 12);
         is_day && is_month && begins_word(text.as_bytes(), self.span.start)
+    }
+
+    /// Reads `1981-Jan-02` and `1981 Jan 2`.
+    fn before_named_month(text: &str, year: u16, digits: &Range<usize>) -> Option<Self> {
+        let bytes = text.as_bytes();
+        let sign = bytes.get(digits.end).filter(|sign| b" -/".contains(sign))?;
+        let month_end = run_end(bytes, digits.end + 1, |byte| byte.is_ascii_alphabetic());
+        if bytes.get(month_end) != Some(sign) {
+            return None;
+        }
+        let end = run_end(bytes, month_end + 1, |byte| byte.is_ascii_digit());
+        let month = month_named(&text[digits.end + 1..month_end])?;
+        let day = number(&text[month_end + 1..end])?;
+        Some(Self { span: digits.start..end, year, month, day, is_ambiguous: false })
     }
 
     /// Reads `1981年1月2日`, as Chinese and Japanese write a date.

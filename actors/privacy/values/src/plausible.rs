@@ -425,7 +425,7 @@ fn is_regular_expression(value: &str) -> bool {
 }
 
 /// Returns whether a value is a path of words: `/v1/messages?beta=true`.
-fn is_route(value: &str) -> bool {
+pub fn is_route(value: &str) -> bool {
     let is_word = |word: &str| {
         word.trim_end_matches(|last: char| last.is_ascii_digit())
             .bytes()

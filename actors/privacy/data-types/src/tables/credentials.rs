@@ -168,6 +168,18 @@ pub(super) static ROWS: &[Row] = &[
     // HAProxy's page of statistics, and Kafka's schema registry.
     PASSWORD.at("stats auth |auth.user.info=").alone(0.85, r#"(?:stats auth |auth\.user\.info=)[\w.-]{1,64}:(?<v>[^\s"'\\]{1,128})(?<r>)"#).check(plausible::login_password)
         .examples(&["  stats auth admin:«{a12}»", "basic.auth.user.info=KEY123:«{a12}»", "stats auth admin:${PW}"]),
+    // Defaults: in a tag of Go, a parameter of Bicep, a parameter in YAML, and an attribute of Rust's clap.
+    PASSWORD.at("password\" |password,").check(passwords::is_mixed)
+        .alone(0.8, r#"(?i:password)[,\w]{0,24}" (?:envDefault|env-default|default):"(?<v>[^\s"\\]{6,128})(?<r>")"#)
+        .examples(&["Pass string `env:\"DB_PASSWORD\" envDefault:\"«Zw1ebel77»\"`"]),
+    PASSWORD.at("param ").alone(0.8, r"param \w{0,32}[Pp]assword string = '(?<v>[^\s'\\]{6,128})(?<r>')").check(passwords::is_mixed)
+        .examples(&["param adminPassword string = '«Zw1ebel!77»'"]),
+    PASSWORD.at("- name: ").check(passwords::is_mixed)
+        .alone(0.8, r#"- name: [\w.-]{0,32}(?i:password)\r?\n(?: +(?:type|displayName|description): [^\n]+\n){0,3} +default: ["']?(?<v>[^\s"'\\]{6,128})(?<r>)"#)
+        .examples(&["- name: dbPassword\n  type: string\n  default: «Zw1ebel!77»\n", "- name: dbPassword\n  default: changeme\n"]),
+    PASSWORD.at("default_value = ").check(passwords::is_mixed)
+        .alone(0.8, r#"default_value = "(?<v>[^\s"\\]{6,128})(?<r>")[^\n]{0,160}\n\s{0,16}(?:pub )?[a-z_]{0,32}password:"#)
+        .examples(&["#[arg(long, default_value = \"«Zw1ebel!77»\")]\npassword: String,", "#[arg(long, default_value = \"Zw1ebel!77\")]\nname: String,"]),
     // The text of a QR code for a wireless network.
     PASSWORD.at("wifi:").alone(0.85, r"WIFI:(?:[A-OQ-Z]:(?:\\.|[^;\\\n]){0,64};){0,4}P:(?<v>(?:\\.|[^;\\\n]){5,63})(?<r>;)").check(plausible::login_password)
         .examples(&["WIFI:T:WPA;S:Home;P:«Heron2026x»;;", "WIFI:T:nopass;S:Guest;P:;;", "WIFI:S:{ssid};P:{password};;"]),

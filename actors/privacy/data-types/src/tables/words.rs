@@ -15,7 +15,7 @@ pub(super) const PERSONS: &str = "customer|user|author|committer|owner|person|pe
     approved by|referred by|next of kin|sales rep|salesperson|emergency contact|nurse|recruiter|reports to|card owner|card member|\
     submitter|remitter|counterparty|consignee|addressee|debtor|creditor|ship to|bill to|sold to|deliver to|\
     maintainer|contributor|project lead|team lead|submitted by|booked by|watcher|nok|mgr|apologies|absentee|attn|chairperson|chaired by|requested by|\
-    attending|surgeon|clinician|seen by|caller|volunteer|claimant|homeowner|leaseholder|interviewee|athlete|taxpayer|trainee|apprentice|registrant|\
+    attending|surgeon|clinician|seen by|caller|volunteer|claimant|homeowner|leaseholder|interviewee|athlete|taxpayer|trainee|apprentice|registrant|donor|policyholder|\
     prepared by|checked by|written by|handled by|reported by|reviewed by|tested by|acked by|suggested by|authored by|signed off by|\
     closed by|entered by|completed by|authorised by|authorized by|witnessed by";
 

@@ -90,6 +90,7 @@ pub(super) fn is_caption(keys: &Keys, key: Key<'_>, name: &str, value: &str, for
         || names_kubernetes_secret(name, value)
         || is_button(name, value)
         || is_selector(value)
+        || plausible::is_route(value)
         || is_command(value)
         || is_update_mode(name, value)
         || (is_capitalised_once && is_label(keys, rule, value.trim_end_matches(':')))

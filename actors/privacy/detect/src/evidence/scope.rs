@@ -365,7 +365,12 @@ impl<'d> Evidence<'d> {
             scope.attribute & HOLDS_PLACES != 0 || (outer.is_place && scope.source == Source::Container);
         scope.holds_names =
             scope.attribute & HOLDS_NAMES != 0 || (outer.holds_names && scope.source == Source::Container);
-        scope.is_program_role = scope.key.role == Role::Person && captions::is_program_role(member.name());
+        scope.is_program_role = scope.key.role == Role::Person
+            && if scope.source == Source::Container {
+                outer.is_program_role
+            } else {
+                captions::is_program_role(member.name())
+            };
         scope.may_be_of_program = outer.is_program_role;
         self.signs.note_member(scope.uses);
         if member.shape != Shape::Scalar {

@@ -190,7 +190,7 @@ impl<'d> Items<'d> {
 
     /// Returns whether the list may be a row of so many columns, and is no other list of names.
     pub(super) fn is_row(&self, columns: usize) -> bool {
-        let are_names = self.labels.iter().all(|label| is_identifier(&label.text))
+        let are_names = self.labels.iter().all(|label| label.text.split('-').all(is_identifier))
             || self.labels.first().is_some_and(|first| is_field(first) && is_heading(first));
         self.length <= columns && 2 * self.length > columns && !are_names
     }

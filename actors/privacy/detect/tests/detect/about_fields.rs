@@ -144,3 +144,22 @@ fn a_columns_type_a_selector_and_a_rule_are_no_values() {
         "'password' => ['required', 'current_password:web'],",
     ]);
 }
+
+#[test]
+fn a_table_that_maps_translates_or_describes_fields_has_no_people() {
+    check_texts(&[
+        "source,target\nfirst_name,given_name\nstatus,state\n",
+        "key,en,de\nfirst_name,First name,Vorname\nlast_name,Last name,Nachname\nsave,Save,Speichern\n",
+        "| Parameter | Description |\n|---|---|\n| password | Database password |\n| first_name | Given name of the user |\n| token | OAuth2 token |\n",
+        "Source,CRM\nfirst_name,last_name\n«PERSON Tjark»,«PERSON Vosberg»\n",
+    ]);
+}
+
+#[test]
+fn routes_profiles_and_keywords_are_no_values() {
+    check_texts(&[
+        "{\"reset_password\": \"/auth/reset\"}",
+        "profile:\n  - name: debug\n  - name: release\n",
+        "[package]\nkeywords = [\"clear\", \"memory\", \"secret\", \"secure\", \"wipe\"]\ncategories = [\"cryptography\", \"memory-management\", \"no-std\", \"os\", \"x\"]\n",
+    ]);
+}

@@ -28,3 +28,13 @@ fn a_columns_label_and_a_functions_parameters_are_no_values() {
         "ue=S(),Sn=(t,e,r={})=>{if(t===e)return!0;",
     ]);
 }
+
+#[test]
+fn rows_have_the_columns_that_another_argument_names() {
+    check_texts(&[
+        "df = pd.DataFrame([['«PERSON Tjark»', '«DATE_OF_BIRTH 1981-03-04»', 'Gold']], columns=['first_name', 'dob', 'plan'])",
+        "rows = [\n    (\"«PERSON Vosberg»\", 3),\n    (\"«PERSON Kamau»\", 4),\n]\ndf = pd.DataFrame(data=rows, columns=[\"last_name\", \"n\"])\n",
+        "@pytest.mark.parametrize(\"last_name,plan\", [(\"«PERSON Vosberg»\", \"Gold\"), (None, \"Free\")])\ndef test_plan(last_name, plan):\n    pass\n",
+        "df = pd.DataFrame([[first, last]], columns=['first_name', 'last_name'])",
+    ]);
+}

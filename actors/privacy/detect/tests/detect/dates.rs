@@ -66,3 +66,11 @@ fn a_heading_above_only_a_date_of_birth_is_a_name() {
         "## Early Life\n\nBorn: «DATE_OF_BIRTH 3 April 1980»\n",
     ]);
 }
+
+#[test]
+fn a_hidden_date_is_found_with_its_year_before_a_months_name_and_as_sas_prints_it() {
+    let later = after(r#"{"dob": "1990-12-01"}"#);
+    for date in ["01DEC90", "1990-Dec-01", "1990 Dec 1"] {
+        assert_eq!(later(&format!("since {date}.")), "since [DATE_OF_BIRTH].");
+    }
+}

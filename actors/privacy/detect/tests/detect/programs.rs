@@ -395,3 +395,10 @@ fn a_token_in_place_of_a_urls_user_is_masked() {
 fn a_login_may_have_a_third_argument() {
     check_texts(&["conn.login('ann', '«PASSWORD Bluetiger7»', cb);"]);
 }
+
+#[test]
+fn a_vector_of_r_has_its_columns_key() {
+    check_texts(&[
+        "df <- data.frame(last_name = c(\"«PERSON Vosberg»\", \"«PERSON Kamau»\"), n = c(\"One\", \"Two\"))",
+    ]);
+}

@@ -82,6 +82,19 @@ pub(super) struct Person {
     pub(super) fields: &'static [Field],
 }
 
+impl Person {
+    /// Returns whether a guarantor or an insured person is the patient, by the field of their relationship.
+    pub(super) fn is_patient<'t>(&self, field: impl Fn(usize) -> Option<&'t str>) -> bool {
+        let relationship = match self.role {
+            Role::Other("guarantor") => field(11),
+            Role::Other("insured") if matches!(self.fields, [Field(16, _), ..]) => field(17),
+            _ => None,
+        };
+        let code = relationship.and_then(|text| text.split('^').next());
+        code.is_some_and(|code| ["SEL", "SELF"].iter().any(|own| own.eq_ignore_ascii_case(code)))
+    }
+}
+
 const LICENCE: &str = "drivers_license";
 const INSURANCE: &str = "insurance_id";
 const RECORD_NUMBER: DataType = Identifier("medical_record_number");

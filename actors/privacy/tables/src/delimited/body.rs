@@ -285,7 +285,8 @@ impl<'t, 'v> Body<'t, 'v> {
     fn is_next_header(&self, row: &Row<'_>, gap: Gap, rest: &Lines<'_>) -> bool {
         let is_heading =
             |text: &str| !text.starts_with(|c: char| c.is_ascii_digit()) && shape::is_label(text);
-        if gap == Gap::None && row.cells.len() <= self.table.width() && self.table.names_fields() {
+        let has_fields = self.table.names_fields() || self.table.describes_first_column();
+        if gap == Gap::None && row.cells.len() <= self.table.width() && has_fields {
             return false;
         }
         if self.table.rows.is_empty() && self.explains_codes(row) {

@@ -96,6 +96,8 @@ pub(super) fn call(path: &str) -> Call<'_> {
         "To" if owner == "ptr." => Call::Wraps,
         "of" if is_owned_by(&["Map"]) => Call::Maps,
         "of" if is_owned_by(&["List", "Set"]) => Call::Lists,
+        // R's vector.
+        "c" if owner.is_empty() => Call::Lists,
         "array" | "asList" | "listOf" | "setOf" | "arrayOf" => Call::Lists,
         "new" | "from" | "of"
             if is_owned_by(&["Str", "Secret", "Box", "Arc", "Vec", "Bytes", "Optional", "Zeroizing"]) =>
