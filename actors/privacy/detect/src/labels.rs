@@ -11,6 +11,7 @@ mod questions;
 mod records;
 mod signs;
 mod web_keys;
+mod wrapped_cells;
 
 use std::{collections::BTreeMap, mem::take, rc::Rc};
 
@@ -33,6 +34,7 @@ use self::{
     questions::Definitions,
     records::Members,
     web_keys::WebKey,
+    wrapped_cells::is_cell_value,
 };
 use crate::{
     Detector, Error, Place,
@@ -199,6 +201,10 @@ struct Scope<'d> {
     columns: Option<Rc<[Uses]>>,
     /// Whether it is or holds a literal of source code.
     has_literal: bool,
+    /// Whether it has the cells of a list's first record: `{"values": […]}`.
+    is_first_cells: bool,
+    /// Whether it is a record that only wraps a cell's text, or a list of such records.
+    has_wrapped_cells: bool,
     /// Whether its lists are columns.
     has_columns: bool,
     /// Whether its lists are of the names of fields.
@@ -256,6 +262,7 @@ impl Scope<'_> {
     fn may_be_headings(&self) -> bool {
         self.uses.has(Uses::HEADINGS.and(Uses::LABEL))
             || self.is_printed
+            || self.is_first_cells
             || self.position.is_some_and(|position| position <= lists::MAX_TITLE_ROWS)
     }
 }
@@ -383,7 +390,10 @@ impl<'d> Visitor for Finder<'d, '_> {
         }
         scope.is_asked = uses.has(NAMING)
             || member.name() == "text"
+            || (outer.is_asked && outer.position.is_some() && is_cell_value(member.name()))
             || position.is_some_and(|position| outer.items.asks(position, outer.may_be_headings()));
+        scope.is_first_cells =
+            member.shape == Shape::List && uses.has(Uses::CELLS) && outer.position == Some(0);
         scope.has_names = uses.has(Uses::NAMES) || outer.uses.has(Uses::NAMES);
         scope.is_printed = outer.is_text && member.shape == Shape::List && member.name().is_empty();
         scope.has_columns = self.lists_columns && member.name() == "values";
@@ -448,6 +458,9 @@ impl<'d> Visitor for Finder<'d, '_> {
             let label = scope.label.clone();
             outer.members.add(scope, "", member.shape);
             scope.label = label;
+        }
+        if wrapped_cells::pass_on(scope, outer, member) {
+            return;
         }
         self.close(scope, member.name());
         outer.has_literal |= scope.has_literal;

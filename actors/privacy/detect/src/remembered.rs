@@ -215,6 +215,7 @@ impl Remembered {
                 short.filter_map(|word| names::without_accents(word)).filter(|word| is_distinctive(word)),
             );
             respelled.extend(values.iter().filter_map(|name| names::without_gaps(name)));
+            respelled.extend(names::with_joined_particles(&finding.value));
             respelled.extend(values.iter().flat_map(|name| declensions::other_cases(name)));
             let is_in_capitals = |value: &&&str| !value.contains(' ') && !value.contains(char::is_lowercase);
             respelled.extend(values.iter().filter(is_in_capitals).map(|word| names::in_other_case(word)));

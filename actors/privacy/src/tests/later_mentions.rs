@@ -5,9 +5,8 @@ use super::*;
 const ILKA: &str = "ilka@example.org";
 const ROW: &str = "name,email,phone,dob\nIlka Brodersen,ilka@example.org,+49 171 5550311,1981-03-14\n";
 
-/// Returns the values of a later text that survive her erasure, and what the certificate counts.
-async fn left_of(later: &str) -> (Vec<String>, Vec<Reversible>) {
-    let fixture = Fixture::new().await;
+/// Returns a later text as the agent sees it.
+async fn read_after_her_row(fixture: &Fixture, later: &str) -> String {
     let values = HiddenValues::default();
     let mut seen = Value::Null;
     for text in [ROW, later] {
@@ -16,8 +15,15 @@ async fn left_of(later: &str) -> (Vec<String>, Vec<Reversible>) {
         seen = parsed(&masked(&mut data, &json!({ "text": text }), None, Action::Tokenize));
         fixture.keep(&mut data).await;
     }
+    seen["text"].as_str().unwrap().to_owned()
+}
+
+/// Returns the values of a later text that survive her erasure, and what the certificate counts.
+async fn left_of(later: &str) -> (Vec<String>, Vec<Reversible>) {
+    let fixture = Fixture::new().await;
+    let seen = read_after_her_row(&fixture, later).await;
     let counted = fixture.erase(ILKA).await.unwrap().still_reversible;
-    (fixture.reversible_in(seen["text"].as_str().unwrap()).await, counted)
+    (fixture.reversible_in(&seen).await, counted)
 }
 
 #[tokio::test]
@@ -50,4 +56,24 @@ async fn a_new_value_beside_a_shops_address_is_counted() {
     let (_, counted) = left_of("Your date of birth: 2 May 1990.\nQuestions? support@example.com").await;
     let unlinked = Reversible { data_type: "DATE_OF_BIRTH".into(), reason: Reason::Unlinked, values: 1 };
     assert_eq!(counted, [unlinked]);
+}
+
+#[tokio::test]
+async fn a_call_with_her_token_is_about_one_person_whatever_else_stood_beside_her_name() {
+    for later in [
+        "Ilka Brodersen rang from 0171 5550311",
+        "Ilka Brodersen wrote to udo@example.com",
+        "full_name,email,iban\nIlka Brodersen,ilka@example.org,DE89370400440532013000\n",
+    ] {
+        let fixture = Fixture::new().await;
+        let seen = read_after_her_row(&fixture, later).await;
+        let name = &seen[seen.find("<PERSON").unwrap()..];
+        let name = name.split_inclusive('>').next().unwrap();
+
+        let mut data = fixture.call(SESSION).await;
+        fixture.privacy.note_tokens(&mut data, &[name]).await.unwrap();
+        let fields = HashMap::<_, _>::from_iter(data.capture().unwrap().fields);
+        assert_eq!(fields["one_person"], "true", "{later}");
+        assert!(!fields["subjects"].contains(&fixture.subject("udo@example.com").await.to_string()));
+    }
 }

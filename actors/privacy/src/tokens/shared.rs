@@ -6,7 +6,7 @@ use aesp_proto::{Error, PrincipalId, SessionId, TenantId};
 use aesp_storage::{Scan, Transaction, encode};
 use futures::future::try_join_all;
 
-use super::{PAGE, Restored, TokenKey, TokenRow, open_row, parse};
+use super::{OpenToken, PAGE, Restored, TokenKey, TokenRow, open_row, parse};
 
 /// A token concerns the people of so many records at most.
 const MAX_RECORDS: usize = 16;
@@ -32,18 +32,35 @@ pub(crate) async fn with_owners(
     for (key, row) in rows.into_iter().take(MAX_RECORDS) {
         opening.push(open_row(tx, tenant, key, row));
     }
+    let mut records = Vec::from_iter(try_join_all(opening).await?.into_iter().flatten());
+    let is_one_persons = is_one_persons(&records);
+    if is_one_persons && records.iter().any(|record| record.ownership.erasers.is_empty()) {
+        // Whoever only stood beside a mention of her value has no part in it.
+        records
+            .iter_mut()
+            .for_each(|record| record.sealers.retain(|one| !record.ownership.erasers.contains(one)));
+    }
     let mut owners = Vec::new();
     let mut subjects = Vec::new();
     let mut most_owners = 0;
-    for record in try_join_all(opening).await?.into_iter().flatten() {
+    for record in records {
         most_owners = most_owners.max(record.ownership.owners.len());
         add_new(&mut owners, record.sealers);
         add_new(&mut subjects, record.ownership.owners);
+    }
+    if is_one_persons {
+        most_owners = subjects.len();
     }
     if owners.is_empty() {
         return Ok(token.clone());
     }
     Ok(Restored { owners, subjects, most_owners, ..token.clone() })
+}
+
+/// Returns whether all records have the same first owner, which is an e-mail address if they have one.
+fn is_one_persons(records: &[OpenToken]) -> bool {
+    let mut firsts = records.iter().map(|record| record.ownership.owners.first());
+    firsts.next().flatten().is_some_and(|first| firsts.all(|other| other == Some(first)))
 }
 
 /// How well a record's owners agree with the subjects of a call.

@@ -2,7 +2,7 @@
 
 use std::ops::Range;
 
-use aesp_records::{is_among, is_particle};
+use aesp_records::{is_among, is_particle, is_particle_in_name};
 use unicode_normalization::{UnicodeNormalization, char::is_combining_mark};
 
 use crate::{captions, couples, everyday, given_names, honorifics, places, plausible};
@@ -397,6 +397,17 @@ pub fn fills_line(text: &str) -> bool {
     let has_signs = text.contains(". ") || text.matches(',').count() > 1;
     let ends_sentence = text.ends_with('.') && !text.rsplit(' ').next().is_some_and(is_abbreviation);
     given_names::is_lower_case_name(text) || (has_signs && !ends_sentence && words.all(is_name))
+}
+
+/// Returns the surname that begins with a name's first particle, as one word: `Vanderberg` for `Jan van der Berg`.
+#[must_use]
+pub fn with_joined_particles(name: &str) -> Option<String> {
+    const MIN_LETTERS: usize = 7;
+    let words = name.split(' ').skip_while(|word| !is_particle_in_name(&word.to_lowercase()));
+    let mut letters = words.flat_map(str::chars).flat_map(char::to_lowercase);
+    let joined: String = letters.next()?.to_uppercase().chain(letters).collect();
+    let is_word = joined.len() >= MIN_LETTERS && joined.chars().all(char::is_alphabetic);
+    (is_word && !everyday::is_common_word(&joined)).then_some(joined)
 }
 
 /// Returns a name without what is often left out of it: an apostrophe (`ORourke`), or the space in a script that needs none.

@@ -180,6 +180,14 @@ pub(super) static ROWS: &[Row] = &[
     PASSWORD.at("default_value = ").check(passwords::is_mixed)
         .alone(0.8, r#"default_value = "(?<v>[^\s"\\]{6,128})(?<r>")[^\n]{0,160}\n\s{0,16}(?:pub )?[a-z_]{0,32}password:"#)
         .examples(&["#[arg(long, default_value = \"«Zw1ebel!77»\")]\npassword: String,", "#[arg(long, default_value = \"Zw1ebel!77\")]\nname: String,"]),
+    // Literals that no operator assigns: in C and C++, and in React.
+    PASSWORD.at("std::string |strcpy(|strncpy(|strcmp(|[password, ").check(passwords::is_mixed)
+        .alone(0.8, r#"(?:(?:std::string |str(?:n?cpy|cmp)\()[\w.>-]{0,48}(?i:passw(?:or)?d|secret|api_?key)\w{0,16}(?:, |[{(])|\[password, setPassword\] = useState\()["'](?<v>[^\s"'\\]{8,64})(?<r>["'])"#)
+        .examples(&["std::string password{\"«Xk9w2pLq7»\"};", "strcpy(cfg->password, \"«Xk9w2pLq7»\");", "const [password, setPassword] = useState('«Xk9w2pLq7»')",
+            "std::string name{\"Xk9w2pLq7\"};"]),
+    // A script of SQL*Plus.
+    PASSWORD.at("connect |conn ").alone(0.8, r"(?i:conn(?:ect)?) \w{1,30}/(?<v>[^\s@/]{6,64})(?<r>@\w)").check(plausible::password_not_word)
+        .examples(&["CONNECT hr/«Xk9w2pLq7»@db", "CONNECT hr/&pass@db"]),
     // The text of a QR code for a wireless network.
     PASSWORD.at("wifi:").alone(0.85, r"WIFI:(?:[A-OQ-Z]:(?:\\.|[^;\\\n]){0,64};){0,4}P:(?<v>(?:\\.|[^;\\\n]){5,63})(?<r>;)").check(plausible::login_password)
         .examples(&["WIFI:T:WPA;S:Home;P:«Heron2026x»;;", "WIFI:T:nopass;S:Guest;P:;;", "WIFI:S:{ssid};P:{password};;"]),

@@ -8,7 +8,8 @@ use aesp_data_types::{
 };
 
 use super::{
-    COOKIES, HTTP_ONLY, MAX_LABEL_BYTES, NAMING, SENSITIVE, codings, documents, questions, records, web_keys,
+    COOKIES, HTTP_ONLY, MAX_LABEL_BYTES, NAMING, SENSITIVE, codings, documents, is_cell_value, questions,
+    records, web_keys,
 };
 use crate::{Detector, evidence::names};
 
@@ -50,6 +51,7 @@ impl Signs {
     #[inline]
     pub(crate) fn note_value(&mut self, detector: &Detector, uses: Uses, name: &str, text: &str) {
         self.has_web_key |= name == web_keys::KEY_TYPE;
+        let name = if uses.has(Uses::VALUE) && is_cell_value(name) { "" } else { name };
         let may_be_new = if name.is_empty() {
             !self.has_listed_key
         } else if uses.has(NAMING) {

@@ -33,3 +33,10 @@ fn a_passphrase_in_a_line_of_its_own_is_remembered() {
     let later = after("password: unwired-gravy-outmost-decal");
     assert_eq!(later("tried unwired-gravy-outmost-decal twice"), "tried [PASSWORD] twice");
 }
+
+#[test]
+fn a_surname_is_found_with_its_particles_joined() {
+    let later = after(r#"[{"last_name": "van der Berg"}, {"full_name": "Juan de la Cruz"}]"#);
+    assert_eq!(later("/home/vanderberg, Mr Vanderberg, DeLaCruz"), "/home/[PERSON], Mr [PERSON], [PERSON]");
+    assert_eq!(later("user: jdelacruz"), "user: j[PERSON]");
+}

@@ -402,3 +402,13 @@ fn a_vector_of_r_has_its_columns_key() {
         "df <- data.frame(last_name = c(\"«PERSON Vosberg»\", \"«PERSON Kamau»\"), n = c(\"One\", \"Two\"))",
     ]);
 }
+
+#[test]
+fn a_password_may_be_a_propertys_body_stand_first_in_a_comparison_or_have_a_backslash() {
+    check_texts(&[
+        "class A {\n    public string Password => \"«PASSWORD Xk9w2pLq7»\";\n}\n",
+        "if (\"«PASSWORD Xk9w2pLq7»\".equals(password)) {\n    return true;\n}\n",
+        "import os\npassword = \"«PASSWORD Xk9\\\\dw2pLq7»\"\n",
+        "const check = password => \"Xk9w2pLq7\";",
+    ]);
+}

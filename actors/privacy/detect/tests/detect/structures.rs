@@ -131,3 +131,11 @@ fn a_change_log_names_its_column() {
         "[{'changed_field': 'dob', 'previous_value': '«DATE_OF_BIRTH 1970-01-02»'}]",
     ]);
 }
+
+#[test]
+fn a_first_row_of_wrapped_cells_has_the_headings() {
+    check_texts(&[
+        "{\"rowData\":[{\"values\":[{\"formattedValue\":\"last_name\"},{\"formattedValue\":\"plan\"},{\"formattedValue\":\"dob\"}]},{\"values\":[{\"formattedValue\":\"«PERSON Smith»\"},{\"formattedValue\":\"Gold\"},{\"formattedValue\":\"«DATE_OF_BIRTH 1981-03-04»\"}]}]}",
+        "{\"ResultSet\":{\"Rows\":[{\"Data\":[{\"VarCharValue\":\"id\"},{\"VarCharValue\":\"last_name\"}]},{\"Data\":[{\"VarCharValue\":\"7\"},{\"VarCharValue\":\"«PERSON Smith»\"}]},{\"Data\":[{\"IsNull\":true},{\"VarCharValue\":\"«PERSON Kamau»\"}]}]}}",
+    ]);
+}

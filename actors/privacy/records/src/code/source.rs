@@ -324,6 +324,12 @@ impl<'t> Reader<'t, '_, '_> {
                 self.add(alias, token.inside.clone(), escapes);
             }
         }
+        if let Some(name) = calls::compared_name(&text[token.end..])
+            && self.input.vocabulary.is_secret(name)
+            && is_constant(string, is_formatted, quote, self.language)
+        {
+            self.add(Some(name), token.inside.clone(), escapes);
+        }
         let may_be_value = self.frame.clause.key().is_some() || self.frame.items == Items::Values;
         if may_be_value
             && !aesp_record_model::words::ends_with_binding(&text[..token.start])

@@ -169,3 +169,10 @@ pub(super) fn named_by_constant(name: &str) -> Option<&str> {
         .find_map(|ending| name.strip_suffix(ending));
     (!name.contains(char::is_lowercase)).then_some(bare.unwrap_or(name))
 }
+
+/// Returns the variable that a literal is compared with, from what follows the literal: `.equals(password)`.
+pub(super) fn compared_name(after: &str) -> Option<&str> {
+    let argument = after.strip_prefix(".equals(")?;
+    let end = run_end(window(argument.as_bytes(), 0, MAX_PATH_BYTES), 0, is_word_byte);
+    argument.get(end..)?.starts_with(')').then(|| &argument[..end])
+}

@@ -102,6 +102,8 @@ impl<'t> Clause<'t> {
         match sign {
             "=" | ":=" | "<-" | "||=" | "??=" => self.assign(self.declared.or(self.name)),
             "=>" if self.is_quoted || language == Language::Php => self.assign(self.name),
+            // A property of C#.
+            "=>" if self.receiver == Some("string") => self.assign(self.name),
             "==" | "===" | "!=" | "!==" | "<>" => self.expect(self.name),
             "||" if language == Language::Sql => self.target = None,
             "||" | "??" | "?:" => self.expect(self.fallback(self.name, knows)),

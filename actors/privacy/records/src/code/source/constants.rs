@@ -103,7 +103,11 @@ pub(super) fn is_constant(text: &str, is_formatted: bool, quote: u8, language: L
 
 /// Returns whether a string has a regular expression's mark. The `\d` of `Tr0ub\dor` begins a word instead.
 fn has_mark(text: &str, mark: &str) -> bool {
-    let begins_word = |rest: &str| rest.bytes().take(2).filter(u8::is_ascii_lowercase).count() == 2;
+    let has_repetition = text.contains(['+', '*', '{', '?']);
+    let begins_word = |rest: &str| {
+        rest.bytes().take(2).filter(u8::is_ascii_lowercase).count() == 2
+            || (!has_repetition && rest.starts_with(char::is_alphanumeric))
+    };
     text.split(mark).skip(1).any(|rest| !mark.starts_with('\\') || !begins_word(rest))
 }
 
