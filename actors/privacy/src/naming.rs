@@ -132,9 +132,10 @@ impl SubjectName {
         now: Timestamp,
     ) -> Result<(), Error> {
         let named = self.identifier.trim();
-        if named.contains('@') && has_other_text(named) && !has_data(store, tenant, subject, now).await? {
-            return Err(Error::invalid("the subject is not an e-mail address alone, so it names nobody")
-                .remedy("give one address, without a name, brackets or mailto:"));
+        if has_other_text(named) && !has_data(store, tenant, subject, now).await? {
+            let what = if named.contains('@') { "an e-mail address" } else { "an identifier" };
+            return Err(Error::invalid(format!("the subject is not {what} alone, so it names nobody"))
+                .remedy("give one identifier or its token, and no mask, name, brackets, full stop, mailto: or tel:"));
         }
         let Some(token) = &self.token else { return Ok(()) };
         if has_session(store, tenant, subject).await? {
@@ -174,6 +175,8 @@ fn has_other_text(named: &str) -> bool {
     let is_separator = |sign: char| sign.is_whitespace() || ",;:()".contains(sign);
     named.contains(['<', '>', '[', '"', '*'])
         || named.starts_with('\'')
+        || ["tel:", "sms:"].iter().any(|scheme| named.to_ascii_lowercase().starts_with(scheme))
+        || (named.contains('@') && named.ends_with('.'))
         || (named.contains('@') && named.contains(is_separator))
 }
 

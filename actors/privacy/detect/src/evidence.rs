@@ -335,6 +335,10 @@ impl<'d> Evidence<'d> {
             let value = hit.value(leaf.text);
             let is_half = hit.rule == rule_names::COLUMN && certainty::is_beside_other_half(&hit, leaf.text);
             hit.is_certain = is_half || certainty::is_certain(&hit, &value, certainty::form_of(&hit, leaf));
+            if is_half {
+                certainty::neighbours(&hit, leaf.text)[0].clone_into(&mut self.latest_name);
+                self.note_logins(&value);
+            }
             let hit = self.placed(leaf, hit);
             self.keep(self.leaves, hit, &value);
             self.marks += 1;

@@ -177,6 +177,15 @@ fn has_keyed_address(table: &Table<'_>, row: &Row<'_>, vocabulary: &dyn Vocabula
         .any(|(text, key)| text.contains('@') && shape::is_key(key, vocabulary))
 }
 
+/// Returns whether a cell is a figure with its cents, as a report has beside `Email` and `Phone`.
+fn is_amount(text: &str) -> bool {
+    const DIGITS: Range<usize> = 3..10;
+    let Some((units, cents)) = text.split_once('.') else { return false };
+    DIGITS.contains(&units.len())
+        && cents.len() == 2
+        && units.bytes().chain(cents.bytes()).all(|byte| byte.is_ascii_digit())
+}
+
 fn may_be_full_name(heading: &str) -> bool {
     heading.contains(' ') && !shape::is_value_heading(heading)
 }
@@ -188,7 +197,11 @@ fn columns_of_data(rows: &[&Row<'_>], width: usize, vocabulary: &dyn Vocabulary)
     for row in rows {
         for (column, text) in row.texts().enumerate().take(width).skip(1) {
             if !shape::is_null(text) {
-                let counts = if shape::is_value(text, vocabulary) { &mut data } else { &mut other };
+                let counts = if shape::is_value(text, vocabulary) && !is_amount(text) {
+                    &mut data
+                } else {
+                    &mut other
+                };
                 counts[column] += 1;
             }
         }

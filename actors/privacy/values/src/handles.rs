@@ -84,7 +84,7 @@ fn words_with_inner_capitals(text: &str) -> impl Iterator<Item = Range<usize>> {
 
 /// Returns a full name, or else a name and the word before it, as an initial and a surname in lower case: `atrewin`.
 pub fn with_initial(before: &str, name: &str) -> Option<String> {
-    let (first, last) = name.split_once(' ').unwrap_or((before, name));
+    let (first, last) = outer_words(before, name);
     let initial = first.chars().next().filter(char::is_ascii_alphabetic)?;
     let is_surname = last.len() >= MIN_SURNAME_LETTERS && last.bytes().all(|byte| byte.is_ascii_alphabetic());
     let login = is_surname.then(|| format!("{initial}{last}").to_ascii_lowercase())?;
@@ -94,9 +94,15 @@ pub fn with_initial(before: &str, name: &str) -> Option<String> {
 /// Returns a full name, or else a name and the word before it, as one word in lower case: `anntrewin`.
 pub fn of_name(before: &str, name: &str) -> Option<String> {
     const MIN_LETTERS: usize = 8;
-    let (first, last) = name.split_once(' ').unwrap_or((before, name));
+    let (first, last) = outer_words(before, name);
     let is_word = |word: &str| word.len() > 1 && word.bytes().all(|byte| byte.is_ascii_alphabetic());
     let is_telling =
         || first.len() + last.len() >= MIN_LETTERS && [first, last].into_iter().any(everyday::is_distinctive);
     (is_word(first) && is_word(last) && is_telling()).then(|| [first, last].concat().to_ascii_lowercase())
+}
+
+/// Returns the first and the last word of a full name, or else a name and the word before it.
+fn outer_words<'t>(before: &'t str, name: &'t str) -> (&'t str, &'t str) {
+    let Some((first, rest)) = name.split_once(' ') else { return (before, name) };
+    (first, rest.rsplit(' ').next().unwrap_or(rest))
 }

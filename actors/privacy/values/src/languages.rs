@@ -17,7 +17,7 @@ pub static TRANSLATIONS: &[(&str, &str)] = &[
     ("name", "nom|nombre|nome|naam|namn|navn|nimi|jméno|név|nume|όνομα|ad|adı|isim|имя|ім'я|名|名前|성"),
     ("nickname", "Spitzname|surnom|apodo|soprannome|bijnaam|pseudonim|ニックネーム|昵称|暱稱|닉네임"),
     ("date of birth", "Geburtsdatum|Geburtsdat.|Geburtstag|geboortedag|bursdag|Geb.-Datum|Geb.-Dat.|geboren|geboren am|date de naissance|date naissance|né le|née le|né(e) le|\
-        fecha de nacimiento|fecha nacimiento|fecha nac|fec nac|fec nacimiento|fch nac|dt naissance|F. nac.|fecha de nac|F. nacimiento|geb. am|geb.|date naiss|data ur.|data nasc|data de nasc|Дата рожд|\
+        fecha de nacimiento|fecha nacimiento|fecha nac|fec nac|fec nacimiento|fch nac|dt naissance|F. nac.|fecha de nac|F. nacimiento|geb. am|geb.|date naiss|data ur.|data nasc|data de nasc|Дата рожд|Д.р.|Ημ. Γέννησης|Ημ/νία Γέννησης|\
         cumpleaños|data de nascimento|data nascimento|dt nascimento|dt nasc|nato il|nata il|data di nascita|data nascita|\
         geboortedatum|data urodzenia|födelsedatum|födelsedag|född|født|fødselsdag|syntymäpäivä|syntynyt|DDN|compleanno|verjaardag|urodziny|data de aniversário|\
         doğum günü|születésnap|narozen|narozena|fødselsdato|foedselsdato|syntymäaika|datum narození|dátum narodenia|születési dátum|\
@@ -36,7 +36,7 @@ pub static TRANSLATIONS: &[(&str, &str)] = &[
     ("house number", "Hausnummer|Hausnr|huisnummer|numero civico|numer domu|husnummer|квартира"),
     ("postal code", "PLZ|Postleitzahl|code postal|código postal|CEP|codice postale|kod pocztowy|postnummer|postnr|postinumero|\
         irányítószám|PSČ|poštanski broj|poštna številka|пощенски код|ΤΚ|Τ.Κ.|cod poștal|ταχυδρομικός κώδικας|posta kodu|почтовый индекс|поштовий індекс|郵便番号|〒|邮编|邮政编码|郵遞區號|우편번호"),
-    ("phone", "Telefon|Rufnummer|Festnetz|Tel gesch|Mobilnummer|Handynummer|téléphone|teléfono|tfno|tlfno|tlf|telf|telefone|telemóvel|celular|cellulare|telefoon|telefonu|\
+    ("phone", "Telefon|Rufnummer|Festnetz|Tel gesch|Mobilnummer|Handynummer|téléphone|teléfono|tfno|tlfno|tlf|telf|telefone|fone|telemóvel|celular|cellulare|telefoon|telefonu|\
         telefon komórkowy|puhelin|puhelinnumero|telefonszám|τηλέφωνο|телефон|телефона|телефону|電話|携帯|电话|手机|手機|手机号|전화|휴대폰|\
         핸드폰|연락처|联系方式|聯絡方式"),
     ("mobile", "Handy|mobil|Telefax|portable|móvil|mobiel|GSM|komórka|мобильный|моб|сотовый|тел|факс|cel"),

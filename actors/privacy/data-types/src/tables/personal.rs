@@ -1,7 +1,7 @@
 //! Contact, payment, device and health data.
 //! Names were checked against Presidio's entities, where it has the type.
 
-use aesp_values::{captions, checksums, couples, places, plausible, postal};
+use aesp_values::{captions, checksums, couples, ldif, places, plausible, postal};
 
 use super::{CARD, CARD_DETAIL, CONTACT, HEALTH, IDENTIFIER, PERSONAL, words::PERSONS};
 use crate::rule::{Row, row};
@@ -77,6 +77,11 @@ pub(super) static ROWS: &[Row] = &[
     PERSON.at("p<").alone(0.9, r"P<[A-Z<]{3}(?<v>[A-Z]+(?:<[A-Z]+)*<<[A-Z]+(?:<[A-Z]+)*)(?<r>)").check(|name| name.len() > "A<<B".len())
         .examples(&["P<GBR«TREW<<ANN<MARIE»<<<<<<<<<<<<<<<<<<<<<<<<"]),
     PERSON.at("1 name ").alone(0.9, r"1 NAME (?<v>[^/\r\n\\]{0,64}/[^/\r\n\\]{1,64}/)(?<r>)").examples(&["0 @I1@ INDI\n1 NAME «Ann /Trew/»\n"]),
+    // The distinguished name of an entry among a directory's people.
+    PERSON.at("cn=").check(ldif::names_person)
+        .alone(0.8, r"(?i:cn)=(?<v>(?:\\, ?|[^,\\\n=]){5,64})(?<r>,)(?: ?(?i:ou)=[^,\n=]+,){0,2} ?(?i:ou=(?:users|people|staff|employees|benutzer|mitarbeiter))\b")
+        .examples(&["dn: cn=«Ortrud Quandel»,ou=people,dc=x", "member: CN=«Tregear\\, Ortrud»,OU=Sales,OU=Users,DC=x", "CN=Domain Admins,OU=Users,DC=x",
+            "CN=Cert Publishers,CN=Users,DC=x", "CN=Ortrud Quandel,OU=Groups,DC=x"]),
     // Programs also keep a file's name, a serial number or a driver's under these.
     PERSON.check(plausible::capitalised_name).fields("fname|sn|nickname|maiden|driver name|profile name")
         .examples(&["MAIDEN: «Byron»", "sn: «Byron»", "sn: ABCDEF", "fname='notes'", "fname='Notes.txt'", "driver_name: sqlite"]),

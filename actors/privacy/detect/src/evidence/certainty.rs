@@ -130,13 +130,18 @@ pub(crate) fn is_telling_half(word: &str) -> bool {
 
 /// Returns whether a name in a row without a header is such a word, and a capitalised cell beside it may be its other half.
 pub(crate) fn is_beside_other_half(hit: &Hit<'_>, text: &str) -> bool {
-    let is_in_word = |sign: char| sign.is_alphabetic() || "-'".contains(sign);
-    let is_border = |sign: char| ",;\t|\" ".contains(sign);
-    let before = &text[text.ceil_char_boundary(hit.start.saturating_sub(NEIGHBOUR_BYTES))..hit.start];
-    let after = &text[hit.end..text.floor_char_boundary(hit.end + NEIGHBOUR_BYTES)];
-    let previous = before.trim_end_matches(is_border).rsplit(|sign| !is_in_word(sign)).next();
-    let next = after.trim_start_matches(is_border).split(|sign| !is_in_word(sign)).next();
     hit.data_type.name == "PERSON"
         && is_telling_half(&text[hit.start..hit.end])
-        && previous.into_iter().chain(next).any(|word| word.starts_with(char::is_uppercase))
+        && neighbours(hit, text).iter().any(|word| word.starts_with(char::is_uppercase))
+}
+
+/// Returns the last word of the cell before a hit, and the first of the cell after it.
+pub(super) fn neighbours<'t>(hit: &Hit<'_>, text: &'t str) -> [&'t str; 2] {
+    let ends_word = |sign: char| !sign.is_alphabetic() && sign != '-';
+    let is_border = |sign: char| ",;\t|\"' ".contains(sign);
+    let before = &text[text.ceil_char_boundary(hit.start.saturating_sub(NEIGHBOUR_BYTES))..hit.start];
+    let after = &text[hit.end..text.floor_char_boundary(hit.end + NEIGHBOUR_BYTES)];
+    let previous = before.trim_end_matches(is_border).rsplit(ends_word).next();
+    let next = after.trim_start_matches(is_border).split(ends_word).next();
+    [previous, next].map(Option::unwrap_or_default)
 }

@@ -12,6 +12,7 @@ pub(crate) const MAX_ROWS: usize = 64;
 const MAX_LABEL_BYTES: usize = 64;
 /// A shorter number may be a count or a year.
 const MIN_DISTINCT_BYTES: usize = 7;
+const MAX_FIGURE_DIGITS: usize = 7;
 
 /// Returns whether each row, also the first, is a label and its value.
 pub(crate) fn is_form(keys: &Keys, rows: &mut dyn Iterator<Item = [&str; 2]>) -> bool {
@@ -28,7 +29,11 @@ pub(crate) fn is_form(keys: &Keys, rows: &mut dyn Iterator<Item = [&str; 2]>) ->
     }
     let has_two_headings =
         rows.first().is_none_or(|[_, second]| is_key(second) && !plausible::has_digit(second));
-    if rows.len() > MAX_ROWS || has_two_headings || !rows.iter().all(|[label, _]| may_be_label(label)) {
+    if rows.len() > MAX_ROWS
+        || is_report(&rows, is_key)
+        || has_two_headings
+        || !rows.iter().all(|[label, _]| may_be_label(label))
+    {
         return false;
     }
     let (known, others): (Vec<_>, Vec<_>) = rows.into_iter().partition(|[label, _]| is_key(label));
@@ -48,6 +53,21 @@ pub(crate) fn is_form(keys: &Keys, rows: &mut dyn Iterator<Item = [&str; 2]>) ->
         key.rules.iter().any(|rule| has_form(rule, value))
             || (has_labels && is_words && !is_key(value) && !is_usual_label(value))
     })
+}
+
+/// Returns whether a header stands above three figures or more, all too short for a phone number: `device,sessions`.
+fn is_report(rows: &[[&str; 2]], is_key: impl Fn(&str) -> bool) -> bool {
+    let [[corner, heading], figures @ ..] = rows else { return false };
+    let is_figure = |value: &str| {
+        let (units, decimals) = value.split_once('.').unwrap_or((value, "0"));
+        units.len() <= MAX_FIGURE_DIGITS
+            && !units.starts_with('0')
+            && [units, decimals].into_iter().all(plausible::is_digits)
+    };
+    figures.len() > 2
+        && !is_key(corner)
+        && !plausible::has_digit(heading)
+        && figures.iter().all(|[_, value]| is_figure(value))
 }
 
 fn may_be_label(text: &str) -> bool {

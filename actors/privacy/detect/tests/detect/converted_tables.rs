@@ -99,3 +99,11 @@ fn a_link_to_a_number_leaves_its_row_one_record() {
     let rows = findings.chunk_by(|one, next| one.record == next.record);
     assert_eq!(Vec::from_iter(rows.map(<[_]>::len)), [4, 4]);
 }
+
+#[test]
+fn a_table_may_be_made_of_elements_with_roles() {
+    check_texts(&[
+        "<div role=\"grid\"><div role=\"row\"><div role=\"columnheader\">Last name</div><div role=\"columnheader\">Plan</div></div><div role=\"row\"><div role=\"gridcell\">«PERSON Quandel»</div><div role=\"gridcell\">Gold</div></div></div>",
+        "<div role=\"table\"><div role=\"rowgroup\"><div role=\"row\"><span role=\"columnheader\">Plan</span><span role=\"columnheader\">Surname</span></div></div><div role=\"rowgroup\"><div role=\"row\"><span role=\"cell\">Gold</span><span role=\"cell\"><div>«PERSON Quandel»</div></span></div></div></div>",
+    ]);
+}

@@ -40,3 +40,13 @@ fn a_surname_is_found_with_its_particles_joined() {
     assert_eq!(later("/home/vanderberg, Mr Vanderberg, DeLaCruz"), "/home/[PERSON], Mr [PERSON], [PERSON]");
     assert_eq!(later("user: jdelacruz"), "user: j[PERSON]");
 }
+
+#[test]
+fn the_halves_in_an_insert_are_remembered_and_spell_a_login() {
+    let later = after("INSERT INTO t VALUES (1,'Adam','Fripp','afripp@example.org');");
+    assert_eq!(later("Call Fripp about it."), "Call [PERSON] about it.");
+    check_texts(&[
+        "INSERT INTO t VALUES (1,'«PERSON Adam»','«PERSON Fripp»','«PERSON AFRIPP»','«EMAIL_ADDRESS adam.fripp@example.org»');",
+        r#"{"full_name": "«PERSON David Lee Austin»", "User": "«PERSON daustin»"}"#,
+    ]);
+}

@@ -41,3 +41,11 @@ fn a_setting_is_no_header() {
         "requirepass «PASSWORD Gh27slqPw9»\nport 6379\nmaxmemory 2gb\n",
     ]);
 }
+
+#[test]
+fn a_report_of_figures_is_no_form() {
+    check_texts(&[
+        "device,sessions\nmobile,1204332\ndesktop,2210433\ntablet,120332\n",
+        "Channel,Revenue\nEmail,120433.50\nPhone,881234.00\nWeb,99000.10\n",
+    ]);
+}

@@ -2,7 +2,7 @@
 
 use serde_json::json;
 
-use crate::unusual::assert_hidden;
+use crate::{marked::check_texts, unusual::assert_hidden};
 
 #[test]
 fn a_row_after_a_tall_one_is_read_in_any_script() {
@@ -66,4 +66,11 @@ fn a_row_keeps_its_keys_without_its_line_break_or_its_first_cell() {
         let values = ["Tegan", "Wrenfield", "1975-01-02", "Marit", "Oldenkamp", "1981-01-02", "Kowalke"];
         assert_hidden(values.map(|value| (document.clone(), value)));
     }
+}
+
+#[test]
+fn an_amount_may_have_several_commas() {
+    check_texts(&[
+        "amount,last_name,dob\n900.00,«PERSON Trewin»,«DATE_OF_BIRTH 1961-04-03»\n1,200,000.10,«PERSON Carlyon»,«DATE_OF_BIRTH 1975-12-11»\n",
+    ]);
 }

@@ -80,6 +80,22 @@ impl Kind {
         if matches!(self, Self::Term | Self::Definition) && is_named() { Self::Data } else { self }
     }
 
+    /// Gives a `div` or a `span` the kind of its role in a table. Source: WAI-ARIA 1.2.
+    pub(super) fn with_role(self, text: &str, attributes: &[Attribute<'_>]) -> Self {
+        if !matches!(self, Self::Block | Self::Inline) {
+            return self;
+        }
+        let role = attributes.iter().find(|attribute| attribute.name == "role");
+        match role.map(|role| &text[role.value.clone()]) {
+            Some("table" | "grid" | "treegrid") => Self::Table,
+            Some("rowgroup") => Self::RowGroup,
+            Some("row") => Self::Row,
+            Some("cell" | "gridcell") => Self::Cell,
+            Some("columnheader" | "rowheader") => Self::HeaderCell,
+            _ => self,
+        }
+    }
+
     pub(super) fn is_text(self) -> bool {
         matches!(self, Self::Text | Self::Cdata)
     }

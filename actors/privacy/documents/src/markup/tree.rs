@@ -82,7 +82,8 @@ impl<'t> Tree<'t> {
                     let is_stray = matches!(Kind::of(name), Kind::Raw | Kind::Table)
                         && tokens.is_mention(&format!("</{name}"));
                     let is_empty = is_empty || is_stray;
-                    let kind = Kind::of(name).with_attributes(&tokens.attributes[attributes.clone()]);
+                    let own = &tokens.attributes[attributes.clone()];
+                    let kind = Kind::of(name).with_attributes(own).with_role(text, own);
                     builder.start(kind, name, span, attributes, is_empty);
                     if kind == Kind::Raw && !is_empty {
                         let content = tokens.raw_content(name);

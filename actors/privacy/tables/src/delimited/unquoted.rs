@@ -137,7 +137,8 @@ impl Model {
         for column in 0..width {
             misfits -= self.differs(column, &row.cells[column + excess]);
             let is_text = self.free[column] && !matches!(self.sorts[column], Sort::Number | Sort::Address);
-            if is_text && misfits < least {
+            let is_amount = || self.free[column] && is_grouped_number(&row.cells[column..=column + excess]);
+            if misfits < least && (is_text || is_amount()) {
                 least = misfits;
                 best = Some(column);
             }
@@ -305,6 +306,18 @@ impl Model {
         }
         None
     }
+}
+
+/// Returns whether cells are the groups of a number that commas divide: `1,200,000.10`.
+fn is_grouped_number(cells: &[Cell<'_>]) -> bool {
+    const MAX_GROUPS: usize = 5;
+    let is_group = |cell: &Cell<'_>| {
+        let digits = cell.text().split('.').next().unwrap_or_default();
+        digits.len() == 3 && digits.bytes().all(|byte| byte.is_ascii_digit())
+    };
+    cells.len() <= MAX_GROUPS
+        && cells[0].text().ends_with(|last: char| last.is_ascii_digit())
+        && cells[1..].iter().all(is_group)
 }
 
 /// Returns the cells of one line.
