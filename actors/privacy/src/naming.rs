@@ -132,7 +132,8 @@ impl SubjectName {
         now: Timestamp,
     ) -> Result<(), Error> {
         let named = self.identifier.trim();
-        if has_other_text(named) && !has_data(store, tenant, subject, now).await? {
+        let is_mistaken = if named.contains('@') { has_other_text(named) } else { is_mask_or_link(named) };
+        if is_mistaken && !has_data(store, tenant, subject, now).await? {
             let what = if named.contains('@') { "an e-mail address" } else { "an identifier" };
             return Err(Error::invalid(format!("the subject is not {what} alone, so it names nobody"))
                 .remedy("give one identifier or its token, and no mask, name, brackets, full stop, mailto: or tel:"));
@@ -175,9 +176,17 @@ fn has_other_text(named: &str) -> bool {
     let is_separator = |sign: char| sign.is_whitespace() || ",;:()".contains(sign);
     named.contains(['<', '>', '[', '"', '*'])
         || named.starts_with('\'')
-        || ["tel:", "sms:"].iter().any(|scheme| named.to_ascii_lowercase().starts_with(scheme))
+        || is_mask_or_link(named)
         || (named.contains('@') && named.ends_with('.'))
         || (named.contains('@') && named.contains(is_separator))
+}
+
+/// Returns whether a text is like `[PHONE_NUMBER:89b2a2363a8f9e3d]` or `tel:+442079460958`.
+fn is_mask_or_link(named: &str) -> bool {
+    let inside = named.strip_prefix('[').and_then(|rest| rest.strip_suffix(']')).unwrap_or_default();
+    let data_type = inside.split(':').next().unwrap_or_default();
+    Detector::builtin().data_type(data_type).is_some()
+        || ["tel:", "sms:"].iter().any(|scheme| named.to_ascii_lowercase().starts_with(scheme))
 }
 
 fn split_session(named: &str) -> (&str, Option<SessionId>) {

@@ -277,6 +277,17 @@ async fn a_hold_that_would_protect_nothing_is_refused() {
 }
 
 #[tokio::test]
+async fn an_unknown_identifier_with_brackets_or_quotes_can_be_exported_and_erased() {
+    let fixture = Fixture::new().await;
+    for named in ["customers[17]", "[17]", "\"C-17\"", "C*17"] {
+        let name = SubjectName::resolve(&fixture.store, TENANT, named, fixture.clock.now()).await.unwrap();
+        let subject = fixture.subject(&name.identifier).await;
+        let checked = name.check_identifies(&fixture.store, TENANT, subject, fixture.clock.now()).await;
+        assert!(checked.is_ok(), "{named}");
+    }
+}
+
+#[tokio::test]
 async fn an_export_request_that_an_erasure_overtakes_is_named_and_closed_as_such() {
     let fixture = Fixture::new().await;
     let store = &fixture.store;
