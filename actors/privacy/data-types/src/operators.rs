@@ -11,8 +11,13 @@ const OPERATORS: [&str; 25] = [
 const MAX_BYTES: usize = "['$starts_with']".len();
 
 /// Returns whether a member's name compares the field above it with its value.
-pub fn is_operator(name: &str) -> bool {
+fn is_operator(name: &str) -> bool {
     is_among(&OPERATORS, name.trim_start_matches(['$', '_']))
+}
+
+/// Returns the same for a member of a record, which may also be the `query` of Elasticsearch's `match`.
+pub fn compares_field(name: &str) -> bool {
+    name == "query" || is_operator(name)
 }
 
 /// Returns the field of a key that ends with an operator: `last_name__in`, `lastName[like]`, `lastName.$eq`.

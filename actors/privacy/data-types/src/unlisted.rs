@@ -86,7 +86,8 @@ fn has_words_of_name(value: &str) -> bool {
 
 /// Returns the full name before a remark, as in `Sarah Jones (aunt)` and `Peter Green, uncle`. Any other value stays as it is.
 pub fn without_remark(value: &str) -> &str {
-    let Some(sign) = value.find(['(', ',', '–']).or_else(|| value.find(" - ")) else { return value };
+    let dash = || value.as_bytes().windows(" - ".len()).position(|run| run == b" - ");
+    let Some(sign) = value.find(['(', ',', '–']).or_else(dash) else { return value };
     let name = value[..sign].trim_end();
     let is_remark = || plausible::leading_name(value) != value || !plausible::name(value);
     if name.contains(' ') && is_remark() && plausible::full_name(name) { name } else { value }

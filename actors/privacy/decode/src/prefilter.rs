@@ -29,7 +29,7 @@ pub fn next_sign(bytes: &[u8]) -> Option<usize> {
 }
 
 /// Checks quickly whether a text can hold a credential or a number. Most URLs and names of things cannot.
-#[inline]
+#[inline(always)]
 pub fn may_have_literal(text: &[u8], classes: Classes) -> bool {
     text.len() > MAX_SHORT_BYTES
         || (classes.has(Classes::DIGIT.and(Classes::SPACE)) && !text.iter().all(u8::is_ascii_digit))

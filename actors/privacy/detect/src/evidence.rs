@@ -332,6 +332,9 @@ impl<'d> Evidence<'d> {
     /// Keeps the hits in `scratch`, which are a leaf's.
     fn keep_all(&mut self, leaf: &Leaf<'_>) -> Result<(), Error> {
         while let Some(mut hit) = self.scratch.pop() {
+            if hit.is_location() {
+                self.add_addressee(&hit, leaf.text);
+            }
             let value = hit.value(leaf.text);
             let is_half = hit.rule == rule_names::COLUMN && certainty::is_beside_other_half(&hit, leaf.text);
             hit.is_certain = is_half || certainty::is_certain(&hit, &value, certainty::form_of(&hit, leaf));

@@ -3,6 +3,7 @@
 //! A label may come after its value. So this is a pass of its own, whose notes the judging pass looks up by the number of each member.
 
 mod arguments;
+mod cards;
 mod codings;
 mod documents;
 mod lists;
@@ -23,7 +24,7 @@ use aesp_decode::{
     json::{Extent, Leaf, Member, Scalar, Shape, Step, Visitor, walk},
     replay::replay,
 };
-use aesp_records::{Event, Form, Value};
+use aesp_records::{Container, Event, Form, Value};
 use aesp_values::plausible::is_digits;
 
 pub(crate) use self::signs::Signs;
@@ -117,8 +118,8 @@ impl<'d> Labels<'d> {
             let (Event::Open { key, .. } | Event::Value(Value { key, .. })) = event else { continue };
             let uses = key.as_deref().map(Uses::of).unwrap_or_default();
             signs.note_member(uses);
-            if matches!(event, Event::Open { .. }) {
-                signs.note_container(uses, key.as_deref().unwrap_or_default());
+            if let Event::Open { container, .. } = event {
+                signs.note_container(uses, key.as_deref().unwrap_or_default(), *container == Container::List);
             }
             if let Event::Value(value) = event {
                 signs.note_value(
@@ -347,7 +348,7 @@ fn is_true(member: Member<'_>, extent: &Extent<'_>) -> bool {
 
 /// Returns whether the [`Finder`] asks for a scalar by this name, which has no [`Uses`].
 fn has_own_rule(name: &str) -> bool {
-    matches!(name, SENSITIVE | HTTP_ONLY | "coding" | web_keys::KEY_TYPE)
+    matches!(name, SENSITIVE | HTTP_ONLY | "coding" | "url" | web_keys::KEY_TYPE)
         || web_keys::is_private_part(name)
         || is_dimension(name)
         || questions::is_reference(name)
@@ -420,6 +421,8 @@ impl<'d> Visitor for Finder<'d, '_> {
         }
         if scope.is_coding {
             scope.coded = codings::key_of(leaf.text);
+        } else if leaf.name() == "url" {
+            scope.coded = codings::key_of_extension(leaf.text);
         }
         if scope.is_type && leaf.text.len() <= MAX_LABEL_BYTES {
             scope.document = documents::label_of(self.keys, leaf.text);
@@ -467,7 +470,7 @@ impl<'d> Visitor for Finder<'d, '_> {
         if scope.is_coding {
             outer.coded = outer.coded.or(scope.coded);
         } else if let Some(name) = scope.coded
-            && member.name() == "type"
+            && matches!(member.name(), "type" | "url")
         {
             let label = Label { text: name.into(), key: self.keys.read(name.as_bytes()) };
             outer.members.add_coded(label, scope.number);
@@ -478,6 +481,7 @@ impl<'d> Visitor for Finder<'d, '_> {
             outer.items.add_column(scope);
         } else if scope.position.is_some() {
             outer.command.add(take(&mut scope.argument), scope.number, self.keys, &mut self.found);
+            cards::label_value(scope, outer, self.keys, &mut self.found);
             outer.items.add(scope, is_scalar);
         } else if !outer.is_text {
             outer.members.add(scope, member.name(), member.shape);

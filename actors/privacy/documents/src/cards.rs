@@ -77,6 +77,16 @@ pub fn is_card_property(line: &str) -> bool {
     property::name(line).is_some_and(is_known) && line.split_once(':').is_some_and(is_no_label)
 }
 
+/// Returns the key of a property's value, or one for each of its components.
+#[must_use]
+pub fn keys_of_card_property(name: &str) -> Vec<Option<&'static str>> {
+    match PROPERTIES.iter().find(|(known, _)| known.eq_ignore_ascii_case(name)) {
+        Some((_, Meaning::Whole(key))) => vec![Some(key)],
+        Some((_, Meaning::Components(keys))) => keys.to_vec(),
+        _ => Vec::new(),
+    }
+}
+
 pub(super) fn read(writer: &mut Writer<'_, '_>, range: Range<usize>) {
     let text = writer.text;
     if memchr2(b':', b';', &text.as_bytes()[range.clone()]).is_none() {

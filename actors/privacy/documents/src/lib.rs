@@ -23,7 +23,7 @@ use std::ops::Range;
 use aesp_record_model::{Input, Records};
 use memchr::memchr3;
 
-pub use self::cards::is_card_property;
+pub use self::cards::{is_card_property, keys_of_card_property};
 use self::writer::Writer;
 
 /// Adds the records that it finds. Returns the ranges that it has read, in order.

@@ -28,6 +28,7 @@ mod slots;
 mod sql_cases;
 mod statement_logs;
 
+pub use aesp_documents::keys_of_card_property;
 pub use aesp_record_model::notices::is_notice;
 pub use aesp_record_model::{
     Container, Encoding, Escapes, Event, Form, Key, MAX_NESTING, QUOTE_REFERENCES, Records, SqlNotation,
@@ -35,7 +36,7 @@ pub use aesp_record_model::{
     headings::{SQL_TYPES, is_cast},
     is_generated, shell_apostrophe,
     titles::has_identifier,
-    words::{is_among, is_particle, is_particle_in_name, raised_suffix},
+    words::{begins_with, is_among, is_particle, is_particle_in_name, raised_suffix},
 };
 pub use aesp_tables::{HeadlessTable, RowShape, table_around};
 pub use angle_brackets::in_angle_brackets;

@@ -90,6 +90,13 @@ impl<'d, 't> Scan<'d, 't> {
         Ok(())
     }
 
+    /// Checks quickly whether a built-in type may be found in a text that has no key.
+    #[inline]
+    pub fn may_have_forms(text: &[u8], classes: Classes) -> bool {
+        text.len() >= MIN_BYTES
+            && (classes.has(SIGNS.and(Classes::FOLDING)) || may_have_literal(text, classes))
+    }
+
     /// Finds what needs no key.
     #[inline]
     fn forms(&mut self, classes: Classes, key: Key<'d>, name: &str, budget: &Budget) -> Result<(), Error> {
@@ -99,7 +106,9 @@ impl<'d, 't> Scan<'d, 't> {
                 self.literals(classes.has(Classes::DIGIT));
             }
             if classes.has(SIGNS) {
-                self.signs();
+                // Without another sign, a URL has no user and no password.
+                let is_plain_url = !classes.has(Classes::SIGN) && self.bytes.starts_with(b"https:");
+                self.signs(if is_plain_url { "https:".len() } else { 0 });
             }
             if !self.hits.is_empty() {
                 self.drop_serials(key.role);
@@ -156,10 +165,9 @@ impl<'d, 't> Scan<'d, 't> {
         });
     }
 
-    fn signs(&mut self) {
+    fn signs(&mut self, mut at: usize) {
         let bytes = self.bytes;
         // Each kind of search skips what it has read.
-        let mut at = 0;
         let mut no_mail = 0;
         let mut no_colons = 0;
         while let Some(skipped) = next_sign(&bytes[at..]) {

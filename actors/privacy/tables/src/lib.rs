@@ -4,6 +4,7 @@ mod aligned;
 mod boxed;
 mod cell_lines;
 mod columns;
+mod commented;
 mod delimited;
 mod dialect;
 mod expanded;
@@ -79,6 +80,7 @@ impl<'t> Candidate<'t, '_> {
     /// Returns the table of several columns that begins here.
     fn wide_table(&self) -> Option<Table<'t>> {
         titled_border::read(self)
+            .or_else(|| commented::read(self))
             .or_else(|| latex::read(self))
             .or_else(|| wiki::read(self))
             .or_else(|| list_table::read(self))

@@ -111,7 +111,7 @@ pub fn is_currency(key: &str, value: &str) -> bool {
 /// Returns whether a value heads a group of rows: `Berlin office`. More words may have a name among them.
 pub fn is_group(value: &str) -> bool {
     let (first, last) = value.split_once(' ').unwrap_or(("", value));
-    (is_among(&GROUPS, last) || matches!(last, "branch" | "staff")) && !first.ends_with(',')
+    (is_among(&GROUPS, last) || matches!(last, "branch" | "staff" | "Users")) && !first.ends_with(',')
 }
 
 /// Returns whether a value is a report's own line: `Dept total`, `Page 2 of 3`.

@@ -4,21 +4,21 @@ use std::ops::Range;
 
 use aesp_decode::words::{begins_word, is_letter_at, run_end, run_start, stands_apart};
 
-/// English, then German, French, Spanish, Italian and Dutch where those differ.
+/// English, then German, French, Spanish, Italian, Dutch and Portuguese where those differ, then their abbreviations.
 #[rustfmt::skip]
 const MONTHS: [&[&str]; 12] = [
-    &["january", "jan", "januar", "janvier", "enero", "gennaio", "januari"],
-    &["february", "feb", "februar", "février", "febrero", "febbraio", "februari"],
-    &["march", "mar", "märz", "mars", "marzo", "maart"],
-    &["april", "apr", "avril", "abril", "aprile"],
-    &["may", "mai", "mayo", "maggio", "mei"],
-    &["june", "jun", "juni", "juin", "junio", "giugno"],
-    &["july", "jul", "juli", "juillet", "julio", "luglio"],
-    &["august", "aug", "août", "agosto", "augustus"],
-    &["september", "sep", "sept", "septembre", "septiembre", "settembre"],
-    &["october", "oct", "oktober", "octobre", "octubre", "ottobre"],
-    &["november", "nov", "novembre", "noviembre"],
-    &["december", "dec", "dezember", "décembre", "diciembre", "dicembre"],
+    &["january", "jan", "januar", "jänner", "janvier", "enero", "gennaio", "januari", "janeiro", "jän", "janv", "ene", "gen"],
+    &["february", "feb", "februar", "février", "fevrier", "febrero", "febbraio", "februari", "fevereiro", "febr", "févr", "fevr", "fév", "fev"],
+    &["march", "mar", "märz", "maerz", "mars", "marzo", "maart", "março", "mär", "mrz", "mrt"],
+    &["april", "apr", "avril", "abril", "aprile", "avr", "abr"],
+    &["may", "mai", "mayo", "maggio", "mei", "maio", "mag"],
+    &["june", "jun", "juni", "juin", "junio", "giugno", "junho", "giu"],
+    &["july", "jul", "juli", "juillet", "julio", "luglio", "julho", "juil", "lug"],
+    &["august", "aug", "août", "aout", "agosto", "augustus", "ago"],
+    &["september", "sep", "sept", "septembre", "septiembre", "settembre", "setembro", "set"],
+    &["october", "oct", "oktober", "octobre", "octubre", "ottobre", "outubro", "okt", "ott", "out"],
+    &["november", "nov", "novembre", "noviembre", "novembro"],
+    &["december", "dec", "dezember", "décembre", "decembre", "diciembre", "dicembre", "dezembro", "dez", "déc", "dic"],
 ];
 /// More than any day or month has.
 const MAX_WORD_BYTES: usize = 10;
@@ -223,7 +223,7 @@ fn word_before(text: &str, at: usize) -> Option<Range<usize>> {
     let bytes = text.as_bytes();
     let end = run_start(bytes, at, MAX_GAP_BYTES, |byte| b" .,/-".contains(&byte));
     let start = run_start(bytes, end, MAX_WORD_BYTES, |byte| {
-        byte.is_ascii_alphanumeric() || "äéû".as_bytes().contains(&byte)
+        byte.is_ascii_alphanumeric() || "äéûçÄÉÛÇ".as_bytes().contains(&byte)
     });
     (end < at && start < end && text.is_char_boundary(start)).then_some(start..end)
 }
@@ -237,6 +237,8 @@ fn ordinal(word: &str) -> Option<u8> {
 }
 
 fn month_named(word: &str) -> Option<u8> {
+    let lower = (!word.is_ascii()).then(|| word.to_lowercase());
+    let word = lower.as_deref().unwrap_or(word);
     let is_named = |names: &[&str]| names.iter().any(|name| name.eq_ignore_ascii_case(word));
     (1..).zip(MONTHS).find_map(|(number, names)| is_named(names).then_some(number))
 }

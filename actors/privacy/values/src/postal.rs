@@ -9,7 +9,7 @@ use aesp_records::is_among;
 use regex::bytes::Regex;
 
 pub use self::{
-    blocks::{AddressedBlock, addressed_blocks, addressed_blocks_in_html, block_below},
+    blocks::{AddressedBlock, addressed_blocks, addressed_blocks_in_html, addressee, block_below},
     spellings::{with_attached_number, with_detached_letter, with_other_direction, with_other_ending},
 };
 use crate::{patterns::ascii, plausible};

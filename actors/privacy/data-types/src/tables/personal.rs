@@ -1,7 +1,7 @@
 //! Contact, payment, device and health data.
 //! Names were checked against Presidio's entities, where it has the type.
 
-use aesp_values::{captions, checksums, couples, ldif, places, plausible, postal};
+use aesp_values::{captions, checksums, couples, given_names, ldif, places, plausible, postal};
 
 use super::{CARD, CARD_DETAIL, CONTACT, HEALTH, IDENTIFIER, PERSONAL, words::PERSONS};
 use crate::rule::{Row, row};
@@ -67,7 +67,7 @@ pub(super) static ROWS: &[Row] = &[
     PHONE.check(|value| plausible::phone(value) && !value.contains(char::is_alphabetic)).fields("ph").weak_fields("phn").examples(&["Ph: «4155550132»", "ph: 7.4"]),
     PERSON.check(couples::name_or_couple).weak_fields("name|display name|first|last|middle|given|family|cn|common name|fname|fn|ln|nickname|known as|aka|former name|previous name|second name|card name")
         .fields("first name|last name|middle name|given name|christian name|family name|surname|forename|maiden name|legal name|real name|preferred name|\
-            lname|mname|pt name|name first|name last|name middle|last name prev|name on card|additional name|ename|cust fnm|cust lnm|emp fnm|emp lnm|first nm|frst nm|fst nm|last nm|lst nm|middle nm|mid nm|nachn|file as|gecos|ship name|credit card name|cc name|unstructured name")
+            lname|mname|pt name|name first|name last|name middle|last name prev|name on card|additional name|ename|cust fnm|cust lnm|emp fnm|emp lnm|first nm|first nme|frst nm|fst nm|gvn nm|last nm|last nme|lst nm|middle nm|mid nm|nachn|file as|gecos|ship name|credit card name|cc name|unstructured name")
         .examples(&["firstName: «Ada»", "customer_name='«Ada de Byron»'", "Name: «Ada Byron»\nBorn: 1815", "file_name: Report", "first_name: None"]),
     PERSON.check(couples::name_not_path).fields("full name").examples(&["full_name: «Ann & Bob Polglase»", "full_name: Acme/Hello-World"]),
     // The other party of a booking in SWIFT's MT940, as German banks structure its field 86.
@@ -82,6 +82,10 @@ pub(super) static ROWS: &[Row] = &[
         .alone(0.8, r"(?i:cn)=(?<v>(?:\\, ?|[^,\\\n=]){5,64})(?<r>,)(?: ?(?i:ou)=[^,\n=]+,){0,2} ?(?i:ou=(?:users|people|staff|employees|benutzer|mitarbeiter))\b")
         .examples(&["dn: cn=«Ortrud Quandel»,ou=people,dc=x", "member: CN=«Tregear\\, Ortrud»,OU=Sales,OU=Users,DC=x", "CN=Domain Admins,OU=Users,DC=x",
             "CN=Cert Publishers,CN=Users,DC=x", "CN=Ortrud Quandel,OU=Groups,DC=x"]),
+    // Active Directory's default container has its built-in groups too.
+    PERSON.at("cn=").check(|name| ldif::names_person(name) && given_names::has_given_name(name))
+        .alone(0.8, r"(?i:cn)=(?<v>(?:\\, ?|[^,\\\n=]){5,64})(?<r>,) ?(?i:cn=users)\b")
+        .examples(&["member: CN=«Sarah Quandel»,CN=Users,DC=x", "CN=Cert Publishers,CN=Users,DC=x"]),
     // Programs also keep a file's name, a serial number or a driver's under these.
     PERSON.check(plausible::capitalised_name).fields("fname|sn|nickname|maiden|driver name|profile name")
         .examples(&["MAIDEN: «Byron»", "sn: «Byron»", "sn: ABCDEF", "fname='notes'", "fname='Notes.txt'", "driver_name: sqlite"]),

@@ -5,7 +5,7 @@ use aesp_data_types::{
     name_forms,
     rule::{Rule, is_among},
 };
-use aesp_records::{Form, in_angle_brackets};
+use aesp_records::{Form, begins_with, in_angle_brackets};
 use aesp_scan::tenant;
 use aesp_values::{
     captions::{
@@ -69,6 +69,7 @@ pub(super) fn is_caption(keys: &Keys, key: Key<'_>, name: &str, value: &str, for
         return is_among(&TOTALS, label)
             || (form == Form::Literal && words(name).any(|word| word.eq_ignore_ascii_case(label)))
             || (form == Form::Literal && is_among(&["given", "family"], label))
+            || is_synonym_of_half(name, label)
             || is_label(keys, rule, label)
             || (is_message() && !has_note())
             || (rule.row.name == "PERSON" && is_group(label))
@@ -96,6 +97,11 @@ pub(super) fn is_caption(keys: &Keys, key: Key<'_>, name: &str, value: &str, for
         || (is_capitalised_once && is_label(keys, rule, value.trim_end_matches(':')))
         || is_message()
         || (form != Form::Prose && is_hint(name, value))
+}
+
+/// Returns whether a value is the other word for its half of a name: `first_name: Given`. As a surname, that word is a value.
+fn is_synonym_of_half(name: &str, value: &str) -> bool {
+    (value == "Given" && begins_with(name, "first")) || (value == "Family" && begins_with(name, "last"))
 }
 
 /// Returns whether a value mentions its field only in a remark: `Lee [maiden name Byron]`.

@@ -34,7 +34,11 @@ pub(super) fn is_expiry(name: &str, value: &str) -> bool {
     ("1/29".len()..="12 / 2029".len()).contains(&value.len())
         && value.ends_with(|last: char| last.is_ascii_digit())
         && is_month(value)
-        && words(name).any(|word| is_among(&EXPIRY_WORDS, word))
+        && says_expiry(name)
+}
+
+fn says_expiry(name: &str) -> bool {
+    words(name).any(|word| is_among(&EXPIRY_WORDS, word))
 }
 
 fn is_month(value: &str) -> bool {

@@ -27,6 +27,9 @@ use super::{
 };
 use crate::schema::Declared;
 
+/// A line with one of these may hold a value in another spelling, or in quotes or cells.
+const ENCLOSING: Classes = Classes::FOLDING.and(Classes::DELIMITER);
+
 /// What a name says that doesn't take another's key.
 #[derive(Clone, Copy)]
 pub(super) struct Ordinary {
@@ -152,6 +155,11 @@ impl<'d> Evidence<'d> {
         if needs_judging {
             return false;
         }
+        !Scan::may_have_forms(bytes, classes) || self.has_no_forms(key, name, text, classes)
+    }
+
+    #[inline(never)]
+    fn has_no_forms(&mut self, key: Key<'d>, name: &str, text: &str, classes: Classes) -> bool {
         let mut scan = Scan::new(&self.detector.rules, text, &mut self.scratch);
         let is_harmless =
             scan.run_classified(classes, key, name, &self.budget).is_ok() && self.scratch.is_empty();
@@ -160,6 +168,7 @@ impl<'d> Evidence<'d> {
     }
 
     /// Returns whether a string with spaces or signs has no records, and is no name, address or phone number: `stainless steel`.
+    #[inline(never)]
     fn is_plain_line(&self, key: Key<'_>, name: &str, text: &str, classes: Classes) -> bool {
         let has_street = if classes.has(Classes::CAPITAL) { postal::has_house } else { postal::is_address };
         let has_form = || {
@@ -175,8 +184,12 @@ impl<'d> Evidence<'d> {
                 || postal::is_asked_for_by(name)
                 || (classes.has(Classes::DIGIT) && has_form())
         };
-        !classes.has(Classes::FOLDING.and(Classes::DELIMITER))
-            && !may_be_personal()
+        !classes.has(ENCLOSING) && !may_be_personal() && self.has_no_records(text, classes)
+    }
+
+    /// Returns whether a string without hits is a line in which the readers would find nothing.
+    pub(super) fn has_no_records(&self, text: &str, classes: Classes) -> bool {
+        !classes.has(ENCLOSING)
             && aesp_records::is_plain_line(text, &KnownKeys::new(&self.detector.rules.keys, text, false))
     }
 }

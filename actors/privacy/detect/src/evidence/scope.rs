@@ -8,10 +8,13 @@ use aesp_data_types::{
     locales,
     member_names::Uses,
     name_forms,
-    operators::is_operator,
+    operators::compares_field,
     rule::{Rule, is_among},
 };
-use aesp_decode::json::{Member, Shape, Step};
+use aesp_decode::{
+    classes::Classes,
+    json::{Member, Shape, Step},
+};
 use aesp_values::captions;
 use serde_json::Value;
 
@@ -205,8 +208,10 @@ fn names_standard(name: &str, field: Key<'_>) -> bool {
     standards.iter().any(|standard| name.contains(standard)) || (is_phone && name.contains("e164"))
 }
 
+#[inline]
 fn is_id(name: &str) -> bool {
-    name.bytes().any(|byte| byte.is_ascii_digit() || byte == b'@')
+    let classes = Classes::of(name.as_bytes());
+    classes.has(Classes::DIGIT) || (classes.has(Classes::SIGN) && name.contains('@'))
 }
 
 impl<'d> Scope<'d> {
@@ -240,9 +245,8 @@ impl<'d> Scope<'d> {
         let is_wrapped = match member.shape {
             Shape::Scalar if uses == Uses::default() && !self.key.is_field() => return Source::Name,
             _ if own.is_field() => return Source::Name,
-            Shape::Record if uses.has(Uses::OUTER_RECORD) || is_id(member.name()) => {
-                is_attribute(self.key) && !is_id(member.name())
-            }
+            Shape::Record if is_id(member.name()) => false,
+            Shape::Record if uses.has(Uses::OUTER_RECORD) => is_attribute(self.key),
             Shape::List if uses.has(Uses::OUTER_LIST) => is_attribute(self.key),
             _ if uses.has(Uses::TYPED) => true,
             _ if uses.has(Uses::VALUE) && !is_attribute(self.key) => false,
@@ -257,7 +261,7 @@ impl<'d> Scope<'d> {
                 return Source::Name;
             }
             _ if locales::is_translation(self.key, member.name()) => true,
-            _ if is_operator(member.name()) => true,
+            _ if compares_field(member.name()) => true,
             _ if self.key.is_name() && name_forms::is_form(member.name()) => true,
             _ if own.role == Role::Filler || uses.has(Uses::VALUE.and(Uses::TEXT).and(Uses::INNER)) => true,
             _ => return Source::Name,
@@ -308,9 +312,17 @@ impl<'d> Scope<'d> {
             Table::Rows(_) => is_scalar,
             Table::Row(_) => true,
         };
-        let is_entry =
-            !is_scalar && (self.is_text || (member.shape == Shape::Record && is_id(member.name())));
-        if is_cell { None } else { index.or(is_entry.then_some(self.length)) }
+        match index {
+            _ if is_cell => None,
+            None if !is_scalar => self.is_entry(member).then_some(self.length),
+            _ => index,
+        }
+    }
+
+    /// Returns whether a container with a name is one of several of a kind.
+    #[inline]
+    fn is_entry(&self, member: Member<'_>) -> bool {
+        self.is_text || (member.shape == Shape::Record && is_id(member.name()))
     }
 }
 
@@ -354,6 +366,7 @@ impl<'d> Evidence<'d> {
             _ if scope.source != Source::Name => None,
             Shape::Scalar if scope.has_levels => Map::of_variable(&self.detector.rules.keys, member.name()),
             Shape::Scalar => None,
+            _ if scope.key.rules.is_empty() && scope.has_plain_name => None,
             _ => Map::of(&self.detector.rules.keys, scope.key, member.name()),
         };
         if let Some(map) = map {
@@ -374,7 +387,7 @@ impl<'d> Evidence<'d> {
         scope.may_be_of_program = outer.is_program_role;
         self.signs.note_member(scope.uses);
         if member.shape != Shape::Scalar {
-            self.signs.note_container(scope.uses, member.name());
+            self.signs.note_container(scope.uses, member.name(), member.shape == Shape::List);
         }
         outer.shows |= scope.attribute;
         outer.has_wrapped |= matches!(scope.source, Source::Wrapper | Source::Pair);

@@ -102,6 +102,13 @@ impl<'d> Evidence<'d> {
         );
     }
 
+    /// Adds the name that an address begins with. The address covers it, but it is sought elsewhere too.
+    pub(super) fn add_addressee(&mut self, address: &Hit<'_>, text: &str) {
+        let name = postal::addressee(&text[address.start..address.end]);
+        let span = name.map(|name| address.start + name.start..address.start + name.end);
+        self.add_found("PERSON", addressees::CONFIDENCE, span);
+    }
+
     pub(super) fn add_found(
         &mut self,
         data_type: &str,

@@ -14,6 +14,18 @@ pub(super) fn key_of(code: &str) -> Option<&'static str> {
     }
 }
 
+/// The member that has the text of an extension.
+pub(super) const EXTENSION_TEXT: &str = "valueString";
+
+/// Returns the key for the `url` of an extension.
+pub(super) fn key_of_extension(url: &str) -> Option<&'static str> {
+    match url.strip_prefix("http://hl7.org/fhir/StructureDefinition/")? {
+        "patient-mothersMaidenName" => Some("mothers_maiden_name"),
+        "humanname-own-name" | "humanname-fathers-family" | "humanname-mothers-family" => Some("last_name"),
+        _ => None,
+    }
+}
+
 /// Returns the key for a system whose name doesn't end with one.
 #[inline]
 pub(super) fn key_of_system(system: &str) -> Option<&'static str> {

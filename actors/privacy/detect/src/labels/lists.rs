@@ -31,6 +31,8 @@ pub(super) struct Pair<'d> {
 #[derive(Default)]
 pub(super) struct Items<'d> {
     length: usize,
+    /// How many items its first item has.
+    pub(super) width: usize,
     /// Its first items as labels. An item that can't be one is blank.
     labels: Vec<Label<'d>>,
     /// How many numbers it begins with.
@@ -107,6 +109,9 @@ impl<'d> Items<'d> {
 
     pub(super) fn add(&mut self, item: &mut Scope<'d>, is_scalar: bool) {
         self.length += 1;
+        if self.length == 1 {
+            self.width = item.items.length;
+        }
         self.has_container |= !is_scalar;
         let is_id = item.label.as_ref().is_some_and(|label| is_digits(&label.text));
         if is_id && self.length == self.ids + 1 && self.ids < MAX_IDS {
@@ -151,6 +156,12 @@ impl<'d> Items<'d> {
             self.first_row = item.items.take_labels();
             self.second_row = self.length;
         }
+    }
+
+    /// Returns its first item, if that is a word and the second is a container.
+    pub(super) fn name_before_parameters(&self) -> Option<&str> {
+        let first = self.labels.first().filter(|_| self.has_container && self.second.is_none())?;
+        Some(&first.text)
     }
 
     fn two_cells(&self) -> [String; 2] {

@@ -51,6 +51,8 @@ pub(super) struct Members<'d> {
     /// Its own or those of a record in it, such as `schema`.
     headings: Vec<Label<'d>>,
     rows: Vec<usize>,
+    /// Its lists of lists under other keys, each with the length of its first.
+    other_rows: Vec<(usize, usize)>,
     /// Whether its headings lie in a record such as `schema`.
     has_schema: bool,
     /// Whether it has `data.values`. Beside a schema, they are the columns of a Grafana frame.
@@ -96,6 +98,8 @@ impl<'d> Members<'d> {
         self.has_schema |= uses.has(Uses::HEADINGS) && !member.members.headings.is_empty();
         if uses.has(Uses::ROWS) && !member.items.is_empty() {
             self.rows.push(member.number);
+        } else if !uses.has(Uses::HEADINGS) && member.items.width > 0 {
+            self.other_rows.push((member.number, member.items.width));
         }
         let headings = if uses.has(Uses::HEADINGS) && !member.items.is_empty() {
             member.items.take_labels()
@@ -162,6 +166,10 @@ impl<'d> Members<'d> {
 
     /// Notes what it has found. Returns its label if it has no value, as a column's description has none.
     pub(super) fn close(&mut self, is_question: bool, found: &mut Labels<'d>) -> Option<Label<'d>> {
+        if self.rows.is_empty() {
+            let fitting = self.other_rows.iter().filter(|(_, width)| *width == self.headings.len());
+            self.rows.extend(fitting.map(|(member, _)| *member));
+        }
         if !self.headings.is_empty() && !self.rows.is_empty() {
             let headings = found.add_headings(take(&mut self.headings), 0);
             let is_frame = self.has_schema && self.has_data_values;

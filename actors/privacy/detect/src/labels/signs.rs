@@ -8,10 +8,13 @@ use aesp_data_types::{
 };
 
 use super::{
-    COOKIES, HTTP_ONLY, MAX_LABEL_BYTES, NAMING, SENSITIVE, codings, documents, is_cell_value, questions,
-    records, web_keys,
+    COOKIES, HTTP_ONLY, MAX_LABEL_BYTES, NAMING, SENSITIVE, cards, codings, documents, is_cell_value,
+    questions, records, web_keys,
 };
 use crate::{Detector, evidence::names};
+
+/// Room for so many spares most documents the growth of two buffers.
+const USUAL_NAMES: usize = 24;
 
 /// Whether a document may have labels. Most have none, and need no pass for them.
 #[derive(Default)]
@@ -42,7 +45,10 @@ impl Signs {
     }
 
     #[inline]
-    pub(crate) fn note_container(&mut self, uses: Uses, name: &str) {
+    pub(crate) fn note_container(&mut self, uses: Uses, name: &str, is_list: bool) {
+        if is_list && name.is_empty() {
+            self.note_member(Uses::ROWS);
+        }
         self.has_named_key |= name == COOKIES;
         self.has_kind_container |= uses.has(Uses::KIND);
     }
@@ -51,6 +57,14 @@ impl Signs {
     #[inline]
     pub(crate) fn note_value(&mut self, detector: &Detector, uses: Uses, name: &str, text: &str) {
         self.has_web_key |= name == web_keys::KEY_TYPE;
+        if name.is_empty() || uses.has(NAMING.and(Uses::VALUE).and(Uses::TEXT)) {
+            self.note_possible_label(detector, uses, name, text);
+        }
+    }
+
+    #[inline(never)]
+    fn note_possible_label(&mut self, detector: &Detector, uses: Uses, name: &str, text: &str) {
+        self.has_named_key |= name == codings::EXTENSION_TEXT;
         let name = if uses.has(Uses::VALUE) && is_cell_value(name) { "" } else { name };
         let may_be_new = if name.is_empty() {
             !self.has_listed_key
@@ -68,6 +82,10 @@ impl Signs {
         if name.is_empty() || documents::is_type(name) || self.has_kind_container {
             self.note_key(detector, uses, name, text);
         } else {
+            if self.named.is_empty() {
+                self.named.reserve(USUAL_NAMES);
+                self.names.reserve(USUAL_NAMES * "first_name".len());
+            }
             self.named.push((self.names.len()..self.names.len() + text.len(), uses));
             self.names.push_str(text);
         }
@@ -89,8 +107,9 @@ impl Signs {
         let is_kept = name == "type" && names::is_plain(text);
         let key = if is_kept { names::key_of(detector, text) } else { key_of(&detector.rules.keys, text) };
         if name.is_empty() {
-            self.has_listed_key =
-                records::may_label(uses, key) || aesp_records::password_option(text).is_some();
+            self.has_listed_key = records::may_label(uses, key)
+                || aesp_records::password_option(text).is_some()
+                || text == cards::CARD;
             return;
         }
         self.has_named_key |= is_named_key(uses, key, text);

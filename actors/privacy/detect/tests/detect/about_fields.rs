@@ -163,3 +163,11 @@ fn routes_profiles_and_keywords_are_no_values() {
         "[package]\nkeywords = [\"clear\", \"memory\", \"secret\", \"secure\", \"wipe\"]\ncategories = [\"cryptography\", \"memory-management\", \"no-std\", \"os\", \"x\"]\n",
     ]);
 }
+
+#[test]
+fn the_other_word_for_a_half_of_a_name_is_a_label() {
+    check_texts(&[
+        "{\"first_name\": \"Given\", \"last_name\": \"Family\"}",
+        "{\"last_name\": \"«PERSON Given»\"}",
+    ]);
+}

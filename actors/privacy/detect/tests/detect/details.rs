@@ -103,7 +103,7 @@ fn another_spelling_of_her_name_stays_in_her_record() {
 pub(crate) fn after(first: &str) -> impl Fn(&str) -> String + use<> {
     let remembered = Arc::new(Remembered::new([7; 16]));
     let detector = Detector::builtin().remembering(Arc::clone(&remembered));
-    for finding in detector.scan_text(first, &Hints::default()).unwrap() {
+    for finding in aesp_detect::flattened(detector.scan_text(first, &Hints::default()).unwrap()) {
         let cell = remembered.cell_fingerprint(&finding);
         let own = cell.map_or_else(|| remembered.fingerprints(&finding), |cell| vec![cell]);
         for fingerprint in own.into_iter().chain(remembered.further_fingerprints(&finding)) {
@@ -914,4 +914,25 @@ fn an_employee_a_named_cell_and_a_nickname_are_names_and_a_services_login_is_non
         "1,«PERSON Mary Jones»,female\n2,\"«PERSON Catherine \"\"Carrie\"\" Johnston»\",female\n3,«PERSON John Smith»,male\n4,«PERSON Peter Brown»,male",
         "user_name: postgres\nhost: db\n",
     ]);
+}
+
+#[test]
+fn the_name_that_an_address_of_one_line_begins_with_stays_hidden() {
+    for address in ["Ortrud Quandel, 12 Fore St, Truro TR1 2AB", "c/o Ortrud Quandel, Kerkstraat 41, Utrecht"]
+    {
+        let later = after(&format!("id,address\n1,\"{address}\"\n"));
+        assert!(!later("Mrs Quandel rang.").contains("Quandel"), "{address}");
+    }
+    let later = after("id,address\n1,\"Victoria House, 9 Mill Lane, Truro TR1 2AB\"\n");
+    assert_eq!(later("Victoria is a state."), "Victoria is a state.");
+}
+
+#[test]
+fn a_hidden_date_of_birth_is_found_with_its_month_abbreviated() {
+    let later = after("dob\n1975-10-02\n1966-02-11\n1981-03-14\n");
+    for date in
+        ["2 okt. 1975", "2 de out. de 1975", "11 févr. 1966", "11 FÉVR. 1966", "14. Mär. 1981", "14 mrt 1981"]
+    {
+        assert_eq!(later(date), "[DATE_OF_BIRTH]", "{date}");
+    }
 }

@@ -155,3 +155,12 @@ fn a_merge_inserts_rows() {
         "MERGE INTO c t USING s ON t.id = s.id\nWHEN NOT MATCHED THEN INSERT (id, last_name) VALUES (1, '«PERSON Oldenkamp»');",
     ]);
 }
+
+#[test]
+fn a_literal_in_any_function_of_an_insert_has_its_columns_key() {
+    check_texts(&[
+        "INSERT INTO c (last_name, ssn) VALUES (COALESCE('«PERSON Trew»', ''), pgp_sym_encrypt('«US_SSN 536904399»', 'k'));",
+        "INSERT INTO c (dob, password) VALUES (CONVERT(date, '«DATE_OF_BIRTH 14/03/1981»', 103), HASHBYTES('SHA2_256', '«PASSWORD Tig3r991»'));",
+        "INSERT INTO c (last_name, password) VALUES (CONVERT('«PERSON Trew»' USING utf8), current_setting('app.pw1'));",
+    ]);
+}

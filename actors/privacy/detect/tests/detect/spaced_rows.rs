@@ -14,3 +14,13 @@ fn further_words_shift_no_column() {
         "email name address\n«EMAIL_ADDRESS a@x.org» «PERSON Ann van Trew» «LOCATION 12 Mill Lane»\n",
     ]);
 }
+
+#[test]
+fn a_header_may_be_a_comment() {
+    check_texts(&[
+        "#Fields: id last_name dob\n1 «PERSON Trew» «DATE_OF_BIRTH 1981-03-14»\n",
+        "# id last_name dob\n1 «PERSON Trew» «DATE_OF_BIRTH 1981-03-14»\n",
+        "#fields\tid\tlast_name\tdob\n#types\tcount\tstring\tstring\n1\t«PERSON Trew»\t«DATE_OF_BIRTH 1981-03-14»\n#close\t2020\n",
+        "# first_name last_name\nprint Names\n",
+    ]);
+}

@@ -139,3 +139,29 @@ fn a_first_row_of_wrapped_cells_has_the_headings() {
         "{\"ResultSet\":{\"Rows\":[{\"Data\":[{\"VarCharValue\":\"id\"},{\"VarCharValue\":\"last_name\"}]},{\"Data\":[{\"VarCharValue\":\"7\"},{\"VarCharValue\":\"«PERSON Smith»\"}]},{\"Data\":[{\"IsNull\":true},{\"VarCharValue\":\"«PERSON Kamau»\"}]}]}}",
     ]);
 }
+
+#[test]
+fn rows_beside_headings_may_have_any_key() {
+    check_texts(&[
+        "{\"columns\":[\"last_name\",\"dob\"],\"result_rows\":[[\"«PERSON Trew»\",\"«DATE_OF_BIRTH 1981-03-14»\"]],\"dtypes\":[[\"text\"]]}",
+        "{\"columns\":[{\"name\":\"last_name\"},{\"name\":\"dob\"}],\"sample_data\":[[\"«PERSON Trew»\",\"«DATE_OF_BIRTH 1981-03-14»\"]]}",
+        "{\"columns\":[\"last_name\",\"dob\"],\"types\":[[\"varchar\",\"date\"]],\"indexes\":[[\"last_name\",\"dob\"]]}",
+    ]);
+}
+
+#[test]
+fn a_vcard_in_json_is_read_by_its_properties() {
+    check_texts(&[
+        "[\"vcard\",[[\"fn\",{ },\"text\",\"«PERSON Ortrud Quandel»\"],[\"n\",{ },\"text\",[\"«PERSON Trew»\",\"«PERSON Ann»\",\"\",\"\",\"\"]],[\"bday\",{ },\"date\",\"«DATE_OF_BIRTH 1981-03-14»\"]]]",
+        "[\"vcard\",[[\"adr\",{\"type\":\"home\"},\"text\",[\"\",\"\",\"«LOCATION Kerkstraat 41»\",\"«LOCATION Utrecht»\",\"UT\",\"«LOCATION 3511 AB»\",\"NL\"]]]]",
+    ]);
+}
+
+#[test]
+fn searches_and_extensions_name_their_fields() {
+    check_texts(&[
+        "last_name:«PERSON Trew» AND dob:«DATE_OF_BIRTH 1981-03-14»",
+        "{\"query\":{\"match\":{\"last_name\":{\"query\":\"«PERSON Trew»\"}}}}",
+        "{\"url\":\"http://hl7.org/fhir/StructureDefinition/patient-mothersMaidenName\",\"valueString\":\"«PERSON Trew»\"}",
+    ]);
+}

@@ -106,7 +106,7 @@ fn is_container(text: &str, bracket: &Bracket) -> bool {
     let is_list = name.is_empty() && bracket.opener == b'[' && !is_mask(bytes, bracket.inside);
     is_list
         || is_wrapper(name)
-        || bytes.get(bracket.inside) == Some(&closer_of(bracket.opener))
+        || bytes.get(after_blanks(bytes, bracket.inside)) == Some(&closer_of(bracket.opener))
         || holds_data(text.as_bytes(), bracket)
 }
 

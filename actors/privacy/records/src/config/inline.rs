@@ -119,11 +119,19 @@ impl<'t> Pair<'t> {
         let next = find_head(from(head.value), Some(head));
         let limit = match next {
             Some(next) if ends_name(input, head, &next) => next.start + next.key.len(),
-            Some(next) => head.value + markup::trim_openers(&text[head.value..next.start]).len(),
+            Some(next) => {
+                head.value + without_conjunction(markup::trim_openers(&text[head.value..next.start])).len()
+            }
             None => text.len(),
         };
         Self { value: scalars::bare(input, head, limit), inside: head.value..limit, next }
     }
+}
+
+/// Leaves out the word that joins two terms of a search: `last_name:Trew AND city:Truro`.
+fn without_conjunction(value: &str) -> &str {
+    let words = value.trim_end_matches(' ');
+    [" AND NOT", " AND", " OR"].iter().find_map(|word| words.strip_suffix(word)).unwrap_or(value)
 }
 
 /// Returns whether a head is in truth the last word of a name that a remark follows: `Customer: Ann Trew: asked for a refund`.

@@ -28,6 +28,12 @@ const FUNCTIONS: [(&str, Function); 4] = [
 ];
 const CHARACTER_FUNCTIONS: [&str; 4] = ["chr", "char", "nchar", "nchr"];
 
+/// Returns whether a function composes a string, so that [`read`] takes its call.
+pub(super) fn is_function(name: &str) -> bool {
+    let mut names = FUNCTIONS.iter().map(|(name, _)| name).chain(&CHARACTER_FUNCTIONS);
+    names.any(|known| known.eq_ignore_ascii_case(name))
+}
+
 /// Takes an expression of nothing but strings, and returns their value. Adds the parentheses that it leaves open to `depth`.
 pub(super) fn read<'t>(lexer: &mut Lexer<'t>, depth: &mut usize) -> Option<Cell<'t>> {
     let mut expression = Expression {

@@ -11,12 +11,17 @@ use crate::{
     table::{Cell, Row},
 };
 
-/// Functions and types whose first argument, if it is a literal, is the column's value in another form.
+/// Types that may stand before a literal: `DATE '1981-01-02'`.
+const TYPES: [&str; 3] = ["date", "timestamp", "inet"];
+/// Functions whose first argument is a name, a format or a size. That of any other is the column's value in another form.
 #[rustfmt::skip]
-const CONVERSIONS: [&str; 15] = [
-    "cast", "date", "timestamp", "inet", "to_date", "to_timestamp", "str_to_date", "lower", "upper", "trim", "md5", "sha1", "sha2",
-    "crypt", "password",
+const GENERATORS: [&str; 22] = [
+    "nextval", "currval", "current_setting", "getenv", "env", "env_var", "var", "sys_context", "strftime", "date_trunc", "date_part", "format",
+    "printf", "repeat", "replicate", "space", "gen_salt", "gen_random_bytes", "randomblob", "zeroblob", "rand", "values",
 ];
+/// SQL Server's functions that have a type, an algorithm or a key before the value.
+const WITH_LEADING_ARGUMENT: [&str; 5] =
+    ["convert", "try_convert", "hashbytes", "encryptbykey", "encryptbypassphrase"];
 
 /// Takes the rows in parentheses.
 pub(super) fn rows<'t>(lexer: &mut Lexer<'t>) -> Vec<Row<'t>> {
@@ -122,15 +127,36 @@ fn skip_selected(lexer: &mut Lexer<'_>, mut depth: usize) -> bool {
 /// Takes the literal that an item begins with. Counts the parentheses that it opens on the way.
 fn literal<'t>(lexer: &mut Lexer<'t>, depth: &mut usize) -> Option<Cell<'t>> {
     loop {
-        if lexer.take_sign(b'(') {
+        if lexer.take_sign(b'(') || open_call(lexer) {
             *depth += 1;
-        } else if !lexer.take_keyword(&CONVERSIONS) {
+        } else if !lexer.take_keyword(&TYPES) {
             break;
         }
     }
     let cell = strings::read(lexer, depth).or_else(|| number(lexer))?;
     let is_operand = b"|+*".iter().any(|sign| lexer.take_sign(*sign));
     (!is_operand).then_some(cell)
+}
+
+/// Takes the beginning of a call that passes a value on, up to that value. Returns whether one comes next.
+fn open_call(lexer: &mut Lexer<'_>) -> bool {
+    let mut ahead = lexer.clone();
+    let name = ahead.peek_word();
+    ahead.at = name.end();
+    let passes_value = name.text.starts_with(char::is_alphabetic)
+        && !is_among(&GENERATORS, name.text)
+        && !strings::is_function(name.text);
+    if !passes_value || !ahead.take_sign(b'(') {
+        return false;
+    }
+    // MySQL's `CONVERT` has the value first.
+    let has_value_first =
+        name.text.eq_ignore_ascii_case("convert") && ahead.peek_word().text.len() <= "N".len();
+    if is_among(&WITH_LEADING_ARGUMENT, name.text) && !has_value_first && !skip_item(&mut ahead, 0) {
+        return false;
+    }
+    *lexer = ahead;
+    true
 }
 
 fn number<'t>(lexer: &mut Lexer<'t>) -> Option<Cell<'t>> {

@@ -35,7 +35,7 @@ fn strings_end_where_they_should() {
 fn expressions_and_parameters_are_no_values() {
     #[rustfmt::skip]
     let items = [
-        "?", "$1", ":name", "@name", "%s", "%(name)s", "NULL", "DEFAULT", "NOW()", "f('a', g(1, 2))", "name", "'%s'", "'{name}'", "'${name}'",
+        "?", "$1", ":name", "@name", "%s", "%(name)s", "NULL", "DEFAULT", "NOW()", "f(a, g('a', 2))", "nextval('a')", "name", "'%s'", "'{name}'", "'${name}'",
         "'$name'", "'\" + name + \"'", "'a' || b", "(SELECT 'a', 1)", "ARRAY['a', 'b']", "X'00'",
     ];
     for item in items {

@@ -26,6 +26,8 @@ use crate::{
 
 /// How far after a display name its address ends at most.
 const MAILBOX_BYTES: usize = 320;
+/// Room for so many spares most documents the growth of two lists.
+const USUAL_PARTS: usize = 32;
 
 /// Returns where a value ends, with the other half of its mailbox if that follows. What the key of `From: Ada <ada@example.org>` says holds
 /// for both the name and the address, though the value of a labelled line is only the first.
@@ -139,6 +141,10 @@ impl<'d> Evidence<'d> {
             (Source::Pair | Source::Heading, Some(number)) => &self.labels.label(number).text,
             _ => member.name(),
         };
+        if self.fields.is_empty() {
+            self.fields.reserve(USUAL_PARTS);
+            self.parts.reserve(USUAL_PARTS);
+        }
         let owner = Owner::of(name);
         // Only a role extends to the values in a container.
         let qualifier = match owner.qualifier {
