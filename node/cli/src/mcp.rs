@@ -24,7 +24,7 @@ pub(crate) enum Mcp {
 
 #[derive(Args, Debug)]
 pub(crate) struct Stdio {
-    /// The Host's MCP endpoint [default: /mcp at AESP_REST, or at localhost and the port that aesp init configured, or 8443].
+    /// The Host's MCP endpoint; --endpoint is for the other commands and has no effect here [default: /mcp at AESP_REST, or at localhost and the port that aesp init configured, or 8443].
     #[arg(long, value_name = "URL")]
     url: Option<String>,
     /// Offer only the tools of this toolset or server.

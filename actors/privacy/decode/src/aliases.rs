@@ -26,8 +26,8 @@ pub struct Alias<'q> {
     pub name: &'q str,
     /// The columns whose values it shows. `*` stands for a `name` that the table may have.
     pub columns: Vec<&'q str>,
-    /// The table of its column, if it is a column alone and the query shows that.
-    pub table: Option<&'q str>,
+    /// The tables that its `name` may be from.
+    pub tables: Vec<&'q str>,
     /// Whether it counts rows or characters.
     pub is_count: bool,
     /// Whether it joins its columns to each other or to strings.
@@ -72,7 +72,7 @@ impl Item {
             return Alias {
                 name: "name",
                 columns: vec!["*"],
-                table: sources.tables.of_column(whole),
+                tables: sources.tables.of_star(whole),
                 ..Alias::default()
             };
         }
@@ -87,12 +87,11 @@ impl Item {
         let is_column = has_name && (expression.is_empty() || expression.ends_with('.'));
         let source = self.expression.start..if is_renamed { self.expression.end } else { self.last.end };
         let Shown { mut columns, is_joined } = Shown::by(&query[source.clone()]);
-        let is_plain = !query[source.clone()].contains(['(', ' ']);
-        let table = if is_plain { sources.tables.of_column(&query[source.clone()]) } else { None };
+        let tables = sources.tables.of_name(&query[source.clone()]);
         columns.extend(sources.keys.shown_by(query, source));
         let is_count = expression.split_once('(').is_some_and(|(function, _)| is_among(&COUNTS, function));
         let name = if is_renamed || is_column { name } else { whole };
-        Alias { name, columns, table, is_count, is_joined }
+        Alias { name, columns, tables, is_count, is_joined }
     }
 }
 
@@ -136,7 +135,7 @@ fn declared_names(before: &str) -> Vec<&str> {
 }
 
 /// Returns the members of the objects that a query builds: `json_object('who', last_name)`.
-fn members_in(query: &str) -> Vec<Alias<'_>> {
+fn members_in<'q>(query: &'q str, tables: &Tables<'q>) -> Vec<Alias<'q>> {
     let mut members = Vec::new();
     // For each open bracket that builds an object, where its arguments begin.
     let mut calls: Vec<Option<Vec<usize>>> = Vec::new();
@@ -152,7 +151,7 @@ fn members_in(query: &str) -> Vec<Alias<'_>> {
                 members.push(Alias {
                     name: query[name..value - 1].trim().trim_matches(['\'', '"']),
                     columns,
-                    table: None,
+                    tables: tables.of_name(&query[value..token.start]),
                     is_count: false,
                     is_joined,
                 });
@@ -206,6 +205,6 @@ pub fn aliases_in(query: &str) -> Vec<Alias<'_>> {
         }
     }
     aliases.extend(open.end_item(query, &sources));
-    aliases.extend(members_in(query));
+    aliases.extend(members_in(query, &sources.tables));
     aliases
 }

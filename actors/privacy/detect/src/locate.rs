@@ -63,15 +63,12 @@ struct Pass<'d> {
 
 impl<'d> Pass<'d> {
     fn new(evidence: &'d Evidence<'d>) -> Self {
-        let letters = |value: &str| value.chars().filter(|sign| sign.is_alphanumeric()).count();
-        // A date is found without its time.
-        let lengths =
-            evidence.respelled.iter().map(|(_, value)| if value.contains(':') { 0 } else { letters(value) });
+        let own = Remembered::of_document(&evidence.respelled);
         Self {
             evidence,
-            own: Remembered::of_document(&evidence.respelled),
             addressed: Addressed::new(&evidence.respelled),
-            least_own_bytes: lengths.min().unwrap_or(usize::MAX),
+            least_own_bytes: own.as_ref().map_or(usize::MAX, Remembered::least_letters),
+            own,
             ahead: &evidence.hits,
             displaced_ahead: &evidence.displaced,
         }

@@ -14,6 +14,7 @@ mod numbers;
 pub(crate) mod parts;
 mod places;
 mod sketches;
+mod spellings;
 mod unescaped;
 
 use std::{
@@ -27,14 +28,13 @@ use aesp_fingerprint::{HashKey, next_part, plain_part, whole_number};
 use aesp_scan::Budget;
 use aesp_values::{
     dates::Date,
-    declensions,
     everyday::is_distinctive,
     file_names::{folders, is_in_file_name, stems},
-    honorifics, names, nearby_names, phones, postal,
+    honorifics, names, nearby_names,
 };
 use ahash::{AHashMap, AHashSet};
 
-use self::{file_names::People, sketches::Sketches};
+use self::{file_names::People, parts::Hidden, sketches::Sketches};
 use crate::{DataType, Detector, Error, Finding, Fingerprint, Hints, Place};
 
 /// Below that of any other evidence, which then names the type.
@@ -67,6 +67,7 @@ struct Index {
     digit_counts: u32,
     type_names: Vec<String>,
     sketches: Option<Sketches>,
+    least_letters: usize,
 }
 
 impl Index {
@@ -131,22 +132,29 @@ impl Remembered {
             return None;
         }
         let key = HashKey([0; 16]);
-        let mut index = Index::default();
+        let mut index = Index { least_letters: usize::MAX, ..Index::default() };
         let mut sketches = Sketches::new();
         for (data_type, value) in values {
             if index.exact.contains(&key.exact(value)) || !is_distinctive(value) {
                 continue;
             }
-            let is_name = data_type.name == PERSON;
-            let respelled = if is_name { names::with_digraphs(value) } else { padded_date(data_type, value) };
-            for spelling in std::iter::once(value).chain(&respelled) {
-                let Some(fingerprint) = key.fingerprint(spelling) else { continue };
+            for spelling in spellings::of(Hidden { data_type, value, is_certain: true }) {
+                let Some(fingerprint) = key.fingerprint(&spelling) else { continue };
                 index.insert(&fingerprint, &data_type.name);
-                sketches.add(spelling, is_name);
+                sketches.add(&spelling, data_type.name == PERSON);
+                // A date is found without its time.
+                let letters = spelling.chars().filter(|sign| sign.is_alphanumeric()).count();
+                let letters = if spelling.contains(':') { 0 } else { letters };
+                index.least_letters = index.least_letters.min(letters);
             }
         }
         index.sketches = Some(sketches);
         (!index.exact.is_empty()).then(|| Self { key, index: RwLock::new(index) })
+    }
+
+    /// Returns the fewest letters and digits that a text with one of a document's values has.
+    pub(crate) fn least_letters(&self) -> usize {
+        self.read().least_letters
     }
 
     /// Returns how many values there are.
@@ -161,67 +169,10 @@ impl Remembered {
         self.key.fingerprint(value)
     }
 
-    /// Returns the fingerprints of a finding's value, of that as a file in Windows-1252 has it when it is read as UTF-8, of a name
-    /// without its title, suffix or remark, of an address on one line, of a phone number without its country code and with `00` before it,
-    /// of a postcode without its space, of a date in eight digits, of the distinctive parts of a name or an address, and of those with `ue` for `ü` or `Road` for `Rd`.
+    /// Returns the fingerprints of a finding's value, of its distinctive parts, and of their other spellings.
     #[must_use]
     pub fn fingerprints(&self, finding: &Finding) -> Vec<Fingerprint> {
-        let bare = if finding.data_type.name == PERSON { names::bare(&finding.value) } else { None };
-        let is_lost = |letter: char| matches!(letter, 'À'..='ÿ');
-        let damaged = finding.value.contains(is_lost).then(|| finding.value.replace(is_lost, "\u{fffd}"));
-        let has_lines = finding.data_type.name == "LOCATION" && finding.value.contains('\n');
-        let joined = has_lines.then(|| on_one_line(&finding.value));
-        let bare = bare.filter(|name| is_distinctive(name));
-        let phone = (finding.data_type.name == "PHONE_NUMBER").then_some(finding.value.as_str());
-        let national = phone.and_then(phones::national);
-        let significant = phone.and_then(phones::significant);
-        let postcode = postal::joined_postcode(&finding.value);
-        let dialled = national.is_some().then(|| finding.value.replacen('+', "00", 1));
-        let padded = padded_date(&finding.data_type, &finding.value);
-        let values = [
-            Some(finding.value.as_str()),
-            bare,
-            damaged.as_deref(),
-            joined.as_deref(),
-            national.as_deref(),
-            significant.as_deref(),
-            dialled.as_deref(),
-            postcode.as_deref(),
-            padded.as_deref(),
-        ];
-        let parts = parts::of(finding).filter(|part| parts::is_sought_alone(finding, part));
-        let values = Vec::from_iter(values.into_iter().flatten().chain(parts));
-        let mut respelled = Vec::new();
-        if matches!(finding.data_type.name.as_str(), PERSON | "LOCATION") {
-            respelled.extend(values.iter().filter_map(|value| names::with_digraphs(value)));
-            respelled.extend(
-                values
-                    .iter()
-                    .filter(|value| value.contains(is_lost))
-                    .map(|value| aesp_decode::charset::misread(value)),
-            );
-            let directed =
-                Vec::from_iter(values.iter().filter_map(|value| postal::with_other_direction(value)));
-            let streets = values.iter().copied().chain(directed.iter().map(String::as_str));
-            respelled.extend(streets.filter_map(postal::with_other_ending));
-            respelled.extend(directed);
-            respelled.extend(values.iter().filter_map(|value| postal::with_attached_number(value)));
-            respelled.extend(values.iter().filter_map(|value| postal::with_detached_letter(value)));
-        }
-        if finding.data_type.name == PERSON {
-            // Longer words are found with other accents anyway.
-            let short = values.iter().filter(|value| value.chars().count() < ANY_CASE_LETTERS);
-            respelled.extend(
-                short.filter_map(|word| names::without_accents(word)).filter(|word| is_distinctive(word)),
-            );
-            respelled.extend(values.iter().filter_map(|name| names::without_gaps(name)));
-            respelled.extend(names::with_joined_particles(&finding.value));
-            respelled.extend(values.iter().flat_map(|name| declensions::other_cases(name)));
-            let is_in_capitals = |value: &&&str| !value.contains(' ') && !value.contains(char::is_lowercase);
-            respelled.extend(values.iter().filter(is_in_capitals).map(|word| names::in_other_case(word)));
-        }
-        let spellings = values.into_iter().chain(respelled.iter().map(String::as_str));
-        spellings.filter_map(|value| self.fingerprint(value)).collect()
+        spellings::of(finding.into()).iter().filter_map(|spelling| self.fingerprint(spelling)).collect()
     }
 
     /// Returns [`Fingerprint::loose`] of the value that a text stands for. A file name may have joined or reordered its words, and a
@@ -406,15 +357,6 @@ impl Remembered {
 /// Returns whether a part of a name says nothing about whose it is.
 fn is_title_or_sign(part: &str) -> bool {
     !part.contains(char::is_alphanumeric) || names::is_salutation(part)
-}
-
-fn padded_date(data_type: &DataType, value: &str) -> Option<String> {
-    if data_type.name == DATE_OF_BIRTH { Date::of(value)?.padded(value) } else { None }
-}
-
-fn on_one_line(address: &str) -> String {
-    let lines = address.lines().map(|line| line.trim().trim_end_matches(','));
-    Vec::from_iter(lines.filter(|line| !line.is_empty())).join(", ")
 }
 
 impl Detector {

@@ -15,7 +15,7 @@ use std::ops::Range;
 
 use memchr::memchr;
 
-use self::tree::Tree;
+use self::tree::{ROOT, Tree};
 use crate::writer::Writer;
 
 /// How deep comments, scripts and CDATA sections are opened. They often hold markup of their own.
@@ -43,9 +43,12 @@ fn read_embedded(writer: &mut Writer<'_, '_>, range: Range<usize>, depth: usize)
 
 /// Marks the tags as read, but for the attributes that hold a query, a connection string or JSON.
 fn mark_tags(writer: &mut Writer<'_, '_>, tree: &Tree<'_>) {
-    for node in &tree.nodes {
+    for (index, node) in tree.nodes.iter().enumerate() {
         let is_closed = node.content.end < node.span.end;
-        if !is_closed && node.attributes.is_empty() && !node.kind.separates_texts() {
+        // The root of a document that was cut off.
+        let is_root = index != ROOT
+            && tree.elements(index).next().is_some_and(|first| !tree.nodes[first].attributes.is_empty());
+        if !is_closed && node.attributes.is_empty() && !node.kind.separates_texts() && !is_root {
             // It may be a type's parameter, a placeholder or a mention.
             continue;
         }

@@ -83,3 +83,14 @@ pub fn is_symbol(sign: char) -> bool {
             | '\u{fe00}'..='\u{fe6f}' | '\u{feff}'..='\u{ff20}' | '\u{ff5c}' | '\u{1f000}'..='\u{1faff}'
     )
 }
+
+/// Returns whether a value is an amount with its cents.
+#[must_use]
+pub fn is_amount(value: &str) -> bool {
+    const MAX_DIGITS: usize = 9;
+    let Some((units, cents)) = value.split_once('.') else { return false };
+    cents.len() == 2
+        && (1..=MAX_DIGITS).contains(&units.len())
+        && !units.starts_with('0')
+        && units.bytes().chain(cents.bytes()).all(|byte| byte.is_ascii_digit())
+}

@@ -36,7 +36,7 @@ pub use aesp_record_model::{
     headings::{SQL_TYPES, is_cast},
     is_generated, shell_apostrophe,
     titles::has_identifier,
-    words::{begins_with, is_among, is_particle, is_particle_in_name, raised_suffix},
+    words::{begins_with, is_among, is_amount, is_particle, is_particle_in_name, raised_suffix},
 };
 pub use aesp_tables::{HeadlessTable, RowShape, table_around};
 pub use angle_brackets::in_angle_brackets;

@@ -13,6 +13,7 @@ mod sections;
 #[cfg(test)]
 #[path = "../tests/unit/read.rs"]
 mod tests;
+mod word_diff;
 mod wrappers;
 
 use std::ops::Range;
@@ -52,6 +53,7 @@ pub fn read<'t>(text: &'t str, vocabulary: &dyn Vocabulary) -> Records<'t> {
     statement_logs::read(input, &mut records);
     read_answers(input, &mut records);
     snapshot::read(input, &mut records);
+    word_diff::read(input, &mut records);
     records.include_titles(text);
     records
 }

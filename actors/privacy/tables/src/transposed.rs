@@ -177,13 +177,9 @@ fn has_keyed_address(table: &Table<'_>, row: &Row<'_>, vocabulary: &dyn Vocabula
         .any(|(text, key)| text.contains('@') && shape::is_key(key, vocabulary))
 }
 
-/// Returns whether a cell is a figure with its cents, as a report has beside `Email` and `Phone`.
-fn is_amount(text: &str) -> bool {
-    const DIGITS: Range<usize> = 3..10;
-    let Some((units, cents)) = text.split_once('.') else { return false };
-    DIGITS.contains(&units.len())
-        && cents.len() == 2
-        && units.bytes().chain(cents.bytes()).all(|byte| byte.is_ascii_digit())
+/// Returns whether a cell is what a report has beside `Email` and `Phone`. A shorter amount may be a day and its month.
+fn is_figure(text: &str) -> bool {
+    text.len() > "31.12".len() && aesp_record_model::words::is_amount(text)
 }
 
 fn may_be_full_name(heading: &str) -> bool {
@@ -197,7 +193,7 @@ fn columns_of_data(rows: &[&Row<'_>], width: usize, vocabulary: &dyn Vocabulary)
     for row in rows {
         for (column, text) in row.texts().enumerate().take(width).skip(1) {
             if !shape::is_null(text) {
-                let counts = if shape::is_value(text, vocabulary) && !is_amount(text) {
+                let counts = if shape::is_value(text, vocabulary) && !is_figure(text) {
                     &mut data
                 } else {
                     &mut other

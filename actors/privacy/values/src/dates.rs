@@ -199,11 +199,23 @@ impl Date {
         usual.into_iter().chain(swapped).map(|pairs| std::array::from_fn(|at| pairs[at / 2][at % 2]))
     }
 
-    /// Returns it with eight digits, if it is written with fewer or with a month's name.
+    /// Returns the first date in a field's value, which may have a weekday or a remark too. A year of two digits is of the last century
+    /// from 30 on.
+    pub fn within(value: &str) -> Option<Self> {
+        let bytes = value.as_bytes();
+        let starts = (0..bytes.len())
+            .filter(|at| bytes[*at].is_ascii_digit() && !value[..*at].ends_with(char::is_numeric));
+        let mut runs = starts.map(|at| at..run_end(bytes, at, |byte| byte.is_ascii_digit()));
+        let is_likely = |date: &Self| (1930..2030).contains(&date.year);
+        let full = runs.clone().find_map(|run| Self::around(value, run));
+        full.or_else(|| runs.find_map(|run| Self::with_short_year(value, run).find(is_likely)))
+    }
+
+    /// Returns it with eight digits, unless the text is nothing but those and their signs.
     pub fn padded(&self, text: &str) -> Option<String> {
         let Self { year, month, day, .. } = self;
         match text[self.span.clone()].bytes().filter(u8::is_ascii_digit).count() {
-            8 => None,
+            8 if self.span.len() == text.len() => None,
             _ if self.is_ambiguous => Some(format!("{day:02}.{month:02}.{year}")),
             _ => Some(format!("{year}-{month:02}-{day:02}")),
         }

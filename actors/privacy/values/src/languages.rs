@@ -4,12 +4,12 @@
 #[rustfmt::skip]
 pub static TRANSLATIONS: &[(&str, &str)] = &[
     ("first name", "Vorname|Vornamen|Rufname|prénom|nombre de pila|primer nombre|segundo nombre|primeiro nome|nome próprio|nome di battesimo|\
-        voornaam|voornamen|roepnaam|imię|imiona|förnamn|tilltalsnamn|kutsumanimi|fornavn|etunimi|křestní jméno|keresztnév|prenume|отчество|по батькові|\
+        voornaam|voornamen|roepnaam|imię|imiona|förnamn|tilltalsnamn|kutsumanimi|fornavn|etunimi|etunimet|křestní jméno|keresztnév|prenume|отчество|по батькові|\
         下の名前|名字|メイ"),
     ("last name", "Nachname|Familienname|Familiennamen|Fam.-Name|married name|nom d'épouse|släktnamn|slektsnavn|Zuname|Geburtsname|Geb.-Name|Mädchenname|nom de famille|nom de naissance|nom d'usage|nom de jeune fille|apellido|\
         nom famille|nom naissance|nom usage|nom patronymique|nom marital|nom jf|ape paterno|ape materno|cognome nascita|geslachtsnaam|\
         apellido paterno|apellido materno|sobrenome|apelido|último nome|cognome|achternaam|familienaam|nazwisko|nazwisko panieńskie|efternamn|\
-        meisjesnaam|nazwisko rodowe|efternavn|etternavn|sukunimi|příjmení|priezvisko|vezetéknév|nume de familie|επώνυμο|soyad|soyadı|soyisim|фамилия|прізвище|\
+        meisjesnaam|nazwisko rodowe|efternavn|etternavn|sukunimi|příjmení|priezvisko|vezetéknév|anyja neve|születési név|nume de familie|επώνυμο|soyad|soyadı|soyisim|фамилия|прізвище|\
         姓|苗字|姓氏|セイ"),
     ("full name", "vollständiger Name|Kontoinhaber|Kto.-Inhaber|Karteninhaber|nom complet|nombre completo|nome completo|cognome e nome|sobrenome e nome|surname and name|surname and first name|volledige naam|teljes név|\
         ονοματεπώνυμο|ФИО|полное имя|ПІБ|氏名|お名前|フリガナ|ふりがな|姓名|全名|성명|이름|성함|환자명|고객명|회원명|\

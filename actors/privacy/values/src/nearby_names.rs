@@ -116,7 +116,11 @@ pub fn name_of_entry(text: &str, address: Range<usize>) -> Option<Range<usize>> 
     } else {
         let label =
             own.rfind([',', '–', '—', '(']).or(own.rfind("- ")).filter(|at| is_address_label(&own[*at..]));
-        label.map(|at| &own[..at]).or(own.trim_end().strip_suffix(['(', '-', '–', '—']))?
+        let entries = label.map(|at| &own[..at]).or(own.trim_end().strip_suffix(['(', '-', '–', '—']))?;
+        // The entries of a list may share a line, after its label.
+        let start =
+            ["); ", "), ", ": "].iter().filter_map(|sign| Some(entries.rfind(sign)? + sign.len())).max();
+        &entries[start.unwrap_or(0)..]
     };
     let name = named_lines::without_marks(line).trim_end_matches([' ', '*', '\r']);
     let start = name.as_ptr().addr() - text.as_ptr().addr();
@@ -150,7 +154,11 @@ pub fn names_near(text: &str, address: Range<usize>) -> Vec<Range<usize>> {
     for run in [before, after].into_iter().filter(has_capital).flat_map(|window| runs(text, window)) {
         let name = candidates(text, &run).find(|name| {
             let value = &text[name.clone()];
-            let is_named = || given_names::has_given_name(value) || mailbox.beside(value).is_some();
+            let is_named = || {
+                given_names::has_given_name(value)
+                    || mailbox.beside(value).is_some()
+                    || has_initials(&text[address.clone()], value)
+            };
             (is_spelled(&mailbox, value) || (is_tied(name) && is_named())) && is_person(value)
         });
         names.extend(name);
@@ -179,6 +187,13 @@ fn is_spelled(mailbox: &Mailbox, name: &str) -> bool {
         })
     };
     has_rest(last, first) || has_rest(first, last)
+}
+
+/// Returns whether an address's local part is the initials of a name.
+fn has_initials(address: &str, name: &str) -> bool {
+    let initials = name.split(' ').filter_map(|word| word.chars().next()).flat_map(char::to_lowercase);
+    address.split('@').next().is_some_and(|local| local.chars().eq(initials))
+        && !everyday::is_ordinary_phrase(name)
 }
 
 /// Returns the spans of two to four words of a run, the shortest first. A greeting or a job may stand beside a name.

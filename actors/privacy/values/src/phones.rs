@@ -72,15 +72,6 @@ pub fn is_about_device(value: &str) -> bool {
     is_length || (value.starts_with(char::is_alphabetic) && digits <= MAX_MODEL_DIGITS && !is_extension)
 }
 
-/// Returns whether a value is an amount with its cents.
-pub fn is_amount(value: &str) -> bool {
-    let Some((units, cents)) = value.split_once('.') else { return false };
-    cents.len() == 2
-        && units.len() < 10
-        && !units.starts_with('0')
-        && [units, cents].into_iter().all(crate::plausible::is_digits)
-}
-
 /// Returns whether a value is too short for a whole number, and may as well be a count.
 #[inline]
 pub fn may_be_count(value: &str) -> bool {

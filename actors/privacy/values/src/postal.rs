@@ -1,5 +1,6 @@
 //! Recognises a postal address by its form. A business has one too, so the form counts only beside a person.
 
+mod addressees;
 mod blocks;
 mod spellings;
 
@@ -9,7 +10,8 @@ use aesp_records::is_among;
 use regex::bytes::Regex;
 
 pub use self::{
-    blocks::{AddressedBlock, addressed_blocks, addressed_blocks_in_html, addressee, block_below},
+    addressees::addressee,
+    blocks::{AddressedBlock, addressed_blocks, addressed_blocks_in_html, block_below},
     spellings::{with_attached_number, with_detached_letter, with_other_direction, with_other_ending},
 };
 use crate::{patterns::ascii, plausible};
@@ -91,10 +93,16 @@ pub fn is_distinct_postcode(value: &str) -> bool {
     value.starts_with(char::is_uppercase) && value.contains(' ') && is_postcode(value)
 }
 
-/// Returns a postcode that has letters without its space.
-pub fn joined_postcode(value: &str) -> Option<String> {
-    let is_lettered = value.contains(' ') && value.contains(char::is_uppercase);
-    (is_lettered && is_postcode(value)).then(|| value.replace(' ', ""))
+/// Returns a postcode that has letters without its space, or a British one with it.
+pub fn other_postcode(value: &str) -> Option<String> {
+    if value.len() > "SW1A 1AA".len() || !value.contains(char::is_uppercase) {
+        return None;
+    }
+    if value.contains(' ') {
+        return is_postcode(value).then(|| value.replace(' ', ""));
+    }
+    let (outward, inward) = value.split_at_checked(value.len().checked_sub("1AA".len())?)?;
+    Some(format!("{outward} {inward}")).filter(|spaced| is_distinct_postcode(spaced))
 }
 
 /// Returns whether a value may end with a British postcode. [`has_house`] then needs no key.

@@ -1,4 +1,4 @@
-//! Recognises what validators write under a field's key: `can't be blank`, `This field is required.`
+//! Recognises what validators write under a field's key: `can't be blank`, `This field is required.`, `too_short`
 //!
 //! Every word must be a known one, so a message that quotes a value isn't recognised.
 
@@ -46,7 +46,8 @@ pub fn is_message(key: &str, value: &str) -> bool {
             || words(key).any(|own| own.eq_ignore_ascii_case(word))
     };
     let parts = || value.split(|sign: char| !sign.is_alphanumeric()).filter(|word| !word.is_empty());
-    if !value.contains(' ') || !parts().any(|word| is_among(&VERDICTS, word) || VERBS.contains(&word)) {
+    if !value.contains([' ', '_']) || !parts().any(|word| is_among(&VERDICTS, word) || VERBS.contains(&word))
+    {
         return false;
     }
     let mut previous = "";

@@ -31,24 +31,26 @@ const GOODS: [&str; 13] = [
     "product", "item", "track", "album", "song", "book", "movie", "film", "genre", "category", "categories", "playlist", "plan",
 ];
 
-/// Returns whether a column is the `name` in a table of goods.
-fn names_goods(alias: &Alias<'_>) -> bool {
-    let is_of_goods =
-        |table: &str| is_among(&GOODS, table) || is_among(&GOODS, table.trim_end_matches(['s', 'S']));
-    matches!(alias.columns[..], [column] if column.eq_ignore_ascii_case("name"))
-        && alias.table.is_some_and(is_of_goods)
+fn is_of_goods(table: &str) -> bool {
+    is_among(&GOODS, table) || is_among(&GOODS, table.trim_end_matches(['s', 'S']))
 }
 
-/// Returns the key for a column, if it is the `name` in a table of people.
-fn key_of_name(alias: &Alias<'_>) -> Option<&'static str> {
-    let table = alias.table?;
-    if !is_among(&PEOPLE, table.strip_suffix(['s', 'S']).unwrap_or(table)) {
+/// Returns whether a column is the `name` in a table of goods.
+fn names_goods(alias: &Alias<'_>) -> bool {
+    matches!(alias.columns[..], [column] if column.eq_ignore_ascii_case("name"))
+        && matches!(alias.tables[..], [table] if is_of_goods(table))
+}
+
+/// Returns the key for one of an alias's columns, if it is the `name` in a table of people. Goods beside them have that column more surely.
+fn key_of_name(alias: &Alias<'_>, column: &str) -> Option<&'static str> {
+    let is_of_people = |table: &&str| is_among(&PEOPLE, table.strip_suffix(['s', 'S']).unwrap_or(table));
+    if !alias.tables.iter().any(is_of_people) || alias.tables.iter().any(|table| is_of_goods(table)) {
         return None;
     }
-    match alias.columns[..] {
-        [column] if column.eq_ignore_ascii_case("name") => Some("full_name"),
+    match column {
+        _ if column.eq_ignore_ascii_case("name") && alias.tables.len() == 1 => Some("full_name"),
         // The table may have no such column, so this key needs the form of a full name.
-        ["*"] => Some("customer"),
+        _ if column.eq_ignore_ascii_case("name") || column == "*" => Some("customer"),
         _ => None,
     }
 }
@@ -80,10 +82,10 @@ impl Keys {
             let name = alias.name.to_lowercase();
             let columns = alias.columns.iter().filter_map(|column| {
                 let own = || self.is_sensitive(column).then(|| (*column).to_owned());
-                found.get(&column.to_lowercase()).cloned().or_else(own)
+                let name = || key_of_name(alias, column).map(str::to_owned);
+                found.get(&column.to_lowercase()).cloned().or_else(own).or_else(name)
             });
-            let full_name = key_of_name(alias).map(str::to_owned);
-            let column = self.combined(columns.collect(), alias.is_joined).or(full_name);
+            let column = self.combined(columns.collect(), alias.is_joined);
             // Each `SELECT` of a `UNION` may put another type under one name.
             let column = match (found.remove(&name), column) {
                 (Some(earlier), Some(later)) if self.differ(&earlier, &later) => {

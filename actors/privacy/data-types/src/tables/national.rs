@@ -87,7 +87,7 @@ pub(super) static ROWS: &[Row] = &[
     id("PASSPORT_NUMBER", "", "").at("p<").alone(0.9, r"P<[A-Z<]{42}\s{1,4}(?<v>[A-Z\d<]{9}\d[A-Z<]{3}\d{7}[MF<][A-Z\d<]{23})(?<r>)")
         .examples(&["P<GBRTREW<<<<<<<<<<<<<<<<<<<<<<<<<<<<<<<<<<<\n«5334013727GBR8103141F2903146<<<<<<<<<<<<<<06»"]),
     id("NATIONAL_ID", "a national identity number", ANY_NUMBER).check(is_long).context("national id|national identity|identity card|government id|citizen id|personalausweis")
-        .fields("national id|natl id|national identity|identity card|government id|citizen id|personalausweis|id card|residence permit|nik")
+        .fields("national id|natl id|national identity|identity card|government id|citizen id|personalausweis|id card|residence permit|nik|taj szám")
         .weak_fields("id number|id no|id num|id nr|identity number|identity no|identification number|identification no|personal number|\
             personal id number|document number|document no|rg|personal code|cnp|cpr|egn|oib|jmbg|emso|amka|tckn|isikukood|\
             kennitala|asmens kodas|personas kods|rut|cuil|cuit|cnic|nric|hkid|emirates id|iqama")

@@ -89,6 +89,9 @@ pub(super) static ROWS: &[Row] = &[
     // Programs also keep a file's name, a serial number or a driver's under these.
     PERSON.check(plausible::capitalised_name).fields("fname|sn|nickname|maiden|driver name|profile name")
         .examples(&["MAIDEN: «Byron»", "sn: «Byron»", "sn: ABCDEF", "fname='notes'", "fname='Notes.txt'", "driver_name: sqlite"]),
+    // Firms have partners too.
+    PERSON.check(|name| plausible::full_name(name) && !places::names_place(name)).weak_fields("partner")
+        .examples(&["phone: 555 0132\npartner: «Wystan Kell»\n", "phone: 555 0132\npartner: Northwind Traders\n"]),
     PERSON.check(couples::full_name_or_couple).fields(PERSONS).examples(&["Patient: «Ada Byron» came in", "To: «Ada Byron» <ada@example.org>", "author: ada", "owner: Example Corp"]),
     LOCATION.check(plausible::place).weak_fields("city|city nm|cty|cty nm|town|town nm|locality|suburb|village|hamlet|line1|line2|line3|line|house number|apartment|apt suite")
         .fields("street|street address|street name|address line|address line one|address line two|address line three|addr line|add line1|add line2|add line3|address ln|addr ln|adr line|adr ln|address1|address2|address3|addr1|addr2|addr3|po box|post office box|\

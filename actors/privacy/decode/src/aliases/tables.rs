@@ -22,17 +22,37 @@ impl<'q> Tables<'q> {
         Self(starts.take(MAX_TABLES).filter_map(|at| table(&words[at + 1..])).collect())
     }
 
-    /// Returns the table of a column that is written as `c.name`, or as `name` in a query of one table.
-    pub(super) fn of_column(&self, column: &str) -> Option<&'q str> {
-        let table = match (column.rsplit_once('.'), &self.0[..]) {
-            (Some((qualifier, _)), tables) => {
-                let is_named = |name: &str| name.eq_ignore_ascii_case(unquoted(qualifier));
-                tables.iter().find(|table| is_named(table.alias) || is_named(table.name))?
-            }
-            (None, [only]) => only,
-            (None, _) => return None,
+    /// Returns the table of `c.*`, or of `*` in a query of one table.
+    pub(super) fn of_star(&self, star: &str) -> Vec<&'q str> {
+        match star.strip_suffix(".*") {
+            Some(qualifier) => self.called(qualifier),
+            None if self.0.len() == 1 => self.names(),
+            None => Vec::new(),
+        }
+    }
+
+    /// Returns the tables that the column `name` in an expression may be from. A subquery has its own.
+    pub(super) fn of_name(&self, expression: &'q str) -> Vec<&'q str> {
+        let words =
+            Vec::from_iter(Tokens { query: expression, at: 0 }.map(|token| unquoted(&expression[token])));
+        let Some(at) = words.iter().position(|word| word.eq_ignore_ascii_case("name")) else {
+            return Vec::new();
         };
-        Some(table.name)
+        if let [.., qualifier, "."] = words[..at] {
+            return self.called(qualifier);
+        }
+        let own = Self::of(expression);
+        if own.0.is_empty() { self.names() } else { own.names() }
+    }
+
+    fn called(&self, qualifier: &str) -> Vec<&'q str> {
+        let is_named = |name: &str| name.eq_ignore_ascii_case(unquoted(qualifier));
+        let table = self.0.iter().find(|table| is_named(table.alias) || is_named(table.name));
+        Vec::from_iter(table.map(|table| table.name))
+    }
+
+    fn names(&self) -> Vec<&'q str> {
+        self.0.iter().map(|table| table.name).collect()
     }
 }
 

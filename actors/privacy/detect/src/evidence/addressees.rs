@@ -10,6 +10,8 @@ use ahash::AHashSet;
 pub(super) const CONFIDENCE: f32 = 0.8;
 /// So many names, each before an address that is no role's, are a list of people.
 const MIN_ENTRIES: usize = 3;
+/// How far after its address an entry's bracket closes at most.
+const MAX_DETAILS_BYTES: usize = 96;
 
 /// Returns the names near those addresses and phone numbers that are no fields of a text's records.
 pub(super) fn names(text: &str, events: &[Event<'_>], identifiers: &[Hit<'_>]) -> Vec<Range<usize>> {
@@ -40,4 +42,29 @@ pub(super) fn introduced(text: &str, hits: &[Hit<'_>]) -> Vec<Range<usize>> {
         hit.start > 0 && (name == "DATE_OF_BIRTH" || (hit.data_type.identifies && name != "EMAIL_ADDRESS"))
     };
     hits.iter().filter(is_detail).filter_map(|hit| name_before_detail(text, hit.start)).collect()
+}
+
+/// One of several people in a line: `Ann Trew (at@example.org, 01872 555013)`.
+pub(super) struct Entry {
+    pub(super) name: Range<usize>,
+    /// After its closing bracket.
+    pub(super) end: usize,
+}
+
+/// Returns the entries that stand beside another.
+pub(super) fn listed(text: &str, identifiers: &[Hit<'_>]) -> Vec<Entry> {
+    let entry = |address: &Hit<'_>| {
+        text[..address.start].strip_suffix(" (")?;
+        let rest =
+            text[address.end..text.floor_char_boundary(address.end + MAX_DETAILS_BYTES)].lines().next()?;
+        let end = address.end + rest.find(')')? + 1;
+        Some(Entry { name: name_of_entry(text, address.start..address.end)?, end })
+    };
+    let entries = Vec::from_iter(identifiers.iter().filter_map(entry));
+    let are_neighbours = |pair: &[Entry]| {
+        text.get(pair[0].end..pair[1].name.start).is_some_and(|gap| matches!(gap, "; " | ", "))
+    };
+    let joins = Vec::from_iter(entries.windows(2).map(are_neighbours));
+    let is_listed = |at: usize| joins[at.saturating_sub(1)..].iter().take(at.min(1) + 1).any(|joins| *joins);
+    entries.into_iter().enumerate().filter_map(|(at, entry)| is_listed(at).then_some(entry)).collect()
 }

@@ -5,7 +5,7 @@ use aesp_data_types::{
     name_forms,
     rule::{Rule, is_among},
 };
-use aesp_records::{Form, begins_with, in_angle_brackets};
+use aesp_records::{Form, begins_with, in_angle_brackets, is_amount};
 use aesp_scan::tenant;
 use aesp_values::{
     captions::{
@@ -15,7 +15,7 @@ use aesp_values::{
         names_kubernetes_secret,
     },
     key_words::words,
-    phones, plausible, validation,
+    plausible, validation,
 };
 
 #[rustfmt::skip]
@@ -49,7 +49,7 @@ pub(super) fn is_caption(keys: &Keys, key: Key<'_>, name: &str, value: &str, for
         || (!holds_secret && is_instruction(value))
         || (!holds_secret && is_widget(value))
         || is_version(rule, value)
-        || (rule.row.name == "PHONE_NUMBER" && !key.is_certain && phones::is_amount(value))
+        || (rule.row.name == "PHONE_NUMBER" && !key.is_certain && is_amount(value))
         || (form == Form::Literal
             && !rule.data_type.is_secret()
             && (is_input_mask(value) || is_id_selector(value)))

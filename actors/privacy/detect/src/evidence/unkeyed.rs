@@ -9,7 +9,7 @@ use aesp_scan::{BY_KEY, Basis, Hit, rule_names};
 use aesp_values::{diffs, ldif, named_lines, passwords, postal, settings, speakers};
 
 use super::{Evidence, addressees, headless};
-use crate::Error;
+use crate::{Error, parts::Part};
 
 /// The confidence of a name that only its line's place gives away.
 const BY_PLACE: f32 = 0.3;
@@ -33,6 +33,10 @@ impl<'d> Evidence<'d> {
         }
         if !identifiers.is_empty() {
             self.add_found("PERSON", addressees::CONFIDENCE, addressees::names(text, events, identifiers));
+            for entry in addressees::listed(text, identifiers) {
+                self.parts.push(Part::line(string.in_input(entry.name.start)..string.in_input(entry.end)));
+                self.add_found("PERSON", addressees::CONFIDENCE, [entry.name]);
+            }
             let ends = value_ends(events);
             let passwords = identifiers.iter().filter_map(|login| {
                 let end = ends.get(ends.partition_point(|end| *end <= login.end + " / ".len()));

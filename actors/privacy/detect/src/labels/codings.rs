@@ -26,11 +26,14 @@ pub(super) fn key_of_extension(url: &str) -> Option<&'static str> {
     }
 }
 
-/// Returns the key for a system whose name doesn't end with one.
+/// Returns the key for a system, or the id of a secret in Azure Key Vault, whose name doesn't end with one.
 #[inline]
 pub(super) fn key_of_system(system: &str) -> Option<&'static str> {
     if system == "sms" {
         return Some("mobile");
+    }
+    if system.starts_with("https://") && system.contains(".vault.azure.net/secrets/") {
+        return Some("secret");
     }
     if system.starts_with("http://hl7.org/fhir/sid/passport-") {
         return Some("passport_number");

@@ -51,8 +51,8 @@ impl Remembered {
     #[must_use]
     pub fn further_fingerprints(&self, finding: &Finding) -> Vec<Fingerprint> {
         let is_house_number = |part: &str| part.len() <= MAX_HOUSE_BYTES && plausible::has_digit(part);
-        let cells = parts::of(finding)
-            .filter(|part| !parts::is_sought_alone(finding, part) && !is_house_number(part));
+        let cells = parts::of(finding.into())
+            .filter(|part| !parts::is_sought_alone(finding.into(), part) && !is_house_number(part));
         let column = finding.column.as_deref().and_then(|name| self.fingerprint(name));
         cells.filter_map(|cell| self.marked(cell)).chain(column).collect()
     }

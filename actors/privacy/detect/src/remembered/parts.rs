@@ -6,20 +6,34 @@ use aesp_values::{
 };
 
 use super::PERSON;
-use crate::Finding;
+use crate::{DataType, Finding};
 
 /// A shorter name is also an abbreviation or a word of another language, unless it is a common given name.
 const MIN_NAME_LETTERS: usize = 4;
 
+/// A finding's value.
+#[derive(Clone, Copy)]
+pub(super) struct Hidden<'a> {
+    pub(super) data_type: &'a DataType,
+    pub(super) value: &'a str,
+    pub(super) is_certain: bool,
+}
+
+impl<'a> From<&'a Finding> for Hidden<'a> {
+    fn from(finding: &'a Finding) -> Self {
+        Self { data_type: &finding.data_type, value: &finding.value, is_certain: finding.is_certain }
+    }
+}
+
 /// Returns the words of a certain full name, or what the commas of a certain address divide.
-pub(super) fn of(finding: &Finding) -> impl Iterator<Item = &str> {
+pub(super) fn of(hidden: Hidden<'_>) -> impl Iterator<Item = &str> {
     let whole = |data_type: &str| {
-        let is_whole = finding.data_type.name == data_type
-            && finding.is_certain
-            && finding.value.contains([' ', ',', '-', '^']);
-        if is_whole { finding.value.as_str() } else { "" }
+        let is_whole = hidden.data_type.name == data_type
+            && hidden.is_certain
+            && hidden.value.contains([' ', ',', '-', '^']);
+        if is_whole { hidden.value } else { "" }
     };
-    let is_part = |word: &&str| word.len() < finding.value.len() && !is_of_sentence(&finding.value, word);
+    let is_part = move |word: &&str| word.len() < hidden.value.len() && !is_of_sentence(hidden.value, word);
     let name = if is_firm(whole(PERSON)) { "" } else { whole(PERSON) };
     let words = names::words(names::with_former_name(name)).filter(is_part);
     words.chain(postal::parts(whole("LOCATION")))
@@ -32,9 +46,9 @@ fn is_firm(name: &str) -> bool {
 }
 
 /// Returns whether a part is sought everywhere. Any other is remembered as a cell.
-pub(super) fn is_sought_alone(finding: &Finding, part: &str) -> bool {
-    if finding.data_type.name == PERSON {
-        is_telling_word(&finding.value, part)
+pub(super) fn is_sought_alone(hidden: Hidden<'_>, part: &str) -> bool {
+    if hidden.data_type.name == PERSON {
+        is_telling_word(hidden.value, part)
     } else {
         postal::is_address(part)
     }

@@ -171,3 +171,8 @@ fn the_other_word_for_a_half_of_a_name_is_a_label() {
         "{\"last_name\": \"«PERSON Given»\"}",
     ]);
 }
+
+#[test]
+fn the_code_of_an_error_is_no_value() {
+    check_texts(&["{\"password\": \"too_short\", \"last_name\": \"missing_value\"}"]);
+}

@@ -918,13 +918,21 @@ fn an_employee_a_named_cell_and_a_nickname_are_names_and_a_services_login_is_non
 
 #[test]
 fn the_name_that_an_address_of_one_line_begins_with_stays_hidden() {
-    for address in ["Ortrud Quandel, 12 Fore St, Truro TR1 2AB", "c/o Ortrud Quandel, Kerkstraat 41, Utrecht"]
-    {
+    for address in [
+        "Ortrud Quandel, 12 Fore St, Truro TR1 2AB",
+        "c/o Ortrud Quandel, Kerkstraat 41, Utrecht",
+        "12 Fore St, Truro TR1 2AB, attn. Ortrud Quandel",
+        "Sarah Quandel 12 Fore St Truro TR1 2AB",
+        "Sarah Quandel - 12 Fore St - Truro TR1 2AB",
+    ] {
         let later = after(&format!("id,address\n1,\"{address}\"\n"));
         assert!(!later("Mrs Quandel rang.").contains("Quandel"), "{address}");
     }
     let later = after("id,address\n1,\"Victoria House, 9 Mill Lane, Truro TR1 2AB\"\n");
     assert_eq!(later("Victoria is a state."), "Victoria is a state.");
+    for street in ["Anna Seghers Ring 12, 10178 Berlin", "Rua Anna Seghers, 120, 01310-100 São Paulo"] {
+        assert_eq!(after(&format!("address: {street}\n"))("Anna Seghers wrote."), "Anna Seghers wrote.");
+    }
 }
 
 #[test]
@@ -935,4 +943,22 @@ fn a_hidden_date_of_birth_is_found_with_its_month_abbreviated() {
     {
         assert_eq!(later(date), "[DATE_OF_BIRTH]", "{date}");
     }
+}
+
+#[test]
+fn a_hidden_number_of_a_document_is_found_in_other_groups() {
+    for (first, later) in
+        [("NX1234567", "NX 1234567"), ("NX 1234567", "NX1234567"), ("12.345.678-K", "12345678-K")]
+    {
+        assert_eq!(after(&format!("passport_number: {first}\n"))(later), "[PASSPORT_NUMBER]", "{later}");
+    }
+}
+
+#[test]
+fn the_date_or_the_password_in_a_longer_value_stays_hidden() {
+    for date in ["1981-03-14 (Truro)", "Saturday, March 14, 1981", "03/14/81"] {
+        let later = after(&format!("{{\"dob\": \"{date}\"}}"));
+        assert_eq!(later("14.03.1981"), "[DATE_OF_BIRTH]", "{date}");
+    }
+    assert_eq!(after("credentials: app:Tig3r991x\n")("Use Tig3r991x."), "Use [SECRET].");
 }

@@ -282,3 +282,16 @@ fn a_greeting_does_not_give_a_mail_to_its_addressee() {
         assert_ne!(record("+44 20 7946 0958"), record("b@x.org"), "{body}");
     }
 }
+
+#[test]
+fn each_person_in_one_line_has_a_record_of_her_own() {
+    for text in [
+        "Attendees: Ysolde Marrack (v1@example.org); Caspian Voysey (v2@example.org);",
+        r#"<r><c lastName="Marrack"><email>v1@example.org</email></c><c lastName="Voysey"><email>v2@example.org</email></c>"#,
+    ] {
+        let findings = Detector::builtin().scan_text(text, &Hints::default()).unwrap();
+        let [name, address, other_name, other_address] = &findings[..] else { panic!("{text}") };
+        assert_eq!((name.record, other_name.record), (address.record, other_address.record), "{text}");
+        assert_ne!(name.record, other_name.record, "{text}");
+    }
+}

@@ -415,3 +415,13 @@ fn a_name_in_capitals_and_a_street_stay_hidden_in_their_usual_spellings() {
         assert_eq!(crate::details::after(first)(later), masked);
     }
 }
+
+#[test]
+fn a_document_is_searched_for_the_same_spellings_as_later_ones() {
+    crate::marked::check_texts(&[
+        "address,notes\n\"«LOCATION 31 Fore Street, Truro TR1 2AB»\",left at «LOCATION 31 Fore Street»\n",
+        "last_name,notes\n«PERSON Adeyemi-Clarke»,Mrs «PERSON Adeyemi» rang\n",
+        "last_name,address,notes\n«PERSON Voysey»,«LOCATION 880 Larkspur Avenue»,left at «LOCATION 880 Larkspur Ave»\n",
+        "phone,notes\n«PHONE_NUMBER +44 7700 900321»,ref «PHONE_NUMBER 07700900321»\n",
+    ]);
+}

@@ -291,3 +291,19 @@ fn the_name_in_a_table_of_goods_is_nobodys() {
         detector.scan_text("[{'Name': 'Lady Jane', 'Email': 'dm@example.org'}]", &Hints::default());
     assert_eq!(Vec::from_iter(findings.unwrap().into_iter().map(|one| one.value)), ["dm@example.org"]);
 }
+
+#[test]
+fn the_name_of_a_table_of_people_stays_one_in_an_expression() {
+    for query in [
+        "SELECT trim(name) AS who FROM customers",
+        "SELECT coalesce(c.name, 'guest') AS who FROM orders o LEFT JOIN customers c ON c.id = o.customer_id",
+        "SELECT (SELECT name FROM customers WHERE id = customer_id) AS who FROM orders",
+    ] {
+        let detector = Detector::builtin().with_aliases(&Detector::builtin().aliases_in(query));
+        let findings = detector.scan_text("[{'who': 'Ysolde Marrack'}]", &Hints::default()).unwrap();
+        assert_eq!(Vec::from_iter(findings.iter().map(|found| &found.value)), ["Ysolde Marrack"], "{query}");
+    }
+    assert!(
+        aliases("SELECT trim(p.name) AS what FROM products p JOIN customers c ON c.id = p.owner").is_empty()
+    );
+}

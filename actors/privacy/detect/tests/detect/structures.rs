@@ -165,3 +165,22 @@ fn searches_and_extensions_name_their_fields() {
         "{\"url\":\"http://hl7.org/fhir/StructureDefinition/patient-mothersMaidenName\",\"valueString\":\"«PERSON Trew»\"}",
     ]);
 }
+
+#[test]
+fn the_value_of_a_secret_in_azure_key_vault_is_found() {
+    check_texts(&[
+        "{\"value\":\"«SECRET Tig3r991xx»\",\"id\":\"https://kv.vault.azure.net/secrets/db/4387e9f3d6e14c459867679a90fd0f79\"}",
+    ]);
+}
+
+#[test]
+fn both_sides_of_a_word_diff_are_read() {
+    check_texts(&["id,last_name\n1,[-«PERSON Voysey»-]{+«PERSON Marrack»+}\n"]);
+}
+
+#[test]
+fn a_date_of_birth_may_be_a_block() {
+    check_texts(&[
+        "birth_date {\n  year: «DATE_OF_BIRTH 1979»\n  month: «DATE_OF_BIRTH 3»\n  day: «DATE_OF_BIRTH 14»\n}\n",
+    ]);
+}

@@ -22,7 +22,10 @@ use aesp_record_model::{
 use self::{
     intact::Intact,
     quoted::{Quoted, quoted},
-    syntax::{Bracket, KEY_WORDS, after_blanks, bracket, holds_data, is_mask, member, unquoted_end},
+    syntax::{
+        Bracket, KEY_WORDS, after_blanks, block_before, bracket, holds_data, is_mask, member, names_block,
+        unquoted_end,
+    },
 };
 use super::nesting::Nesting;
 
@@ -75,7 +78,9 @@ pub(crate) fn literals<'t>(input: Input<'t, '_>, records: &mut Records<'t>) -> V
         }
         let name_length = bytes[read_to..at].iter().rev().take_while(|byte| is_word_byte(**byte)).count();
         let start = if bytes[read_to..at].ends_with(b"#") { at - 1 } else { at - name_length };
-        let first = bracket(bytes, start).or_else(|| bracket(bytes, at));
+        let block = block_before(input.text, read_to..at);
+        let start = block.as_ref().map_or(start, |block| block.name.start);
+        let first = block.or_else(|| bracket(bytes, start)).or_else(|| bracket(bytes, at));
         // `${NAME:-default}` is a variable, not a map.
         let is_variable = bytes[..=at].ends_with(b"${");
         match first {
@@ -422,6 +427,7 @@ impl<'t, 'r> Reader<'t, 'r> {
 
     fn open(&mut self, key: Key<'t>, start: usize, bracket: &Bracket) {
         let name = &self.text[bracket.name.clone()];
+        let key = key.or_else(|| names_block(self.text, bracket).then_some(Cow::Borrowed(name)));
         let first = after_blanks(self.bytes, bracket.inside);
         let is_inline = !self.bytes[bracket.inside..first].contains(&b'\n');
         let is_dictionary = ["Dict", "DictRow", "dict", "items"].iter().any(|ending| name.ends_with(ending));

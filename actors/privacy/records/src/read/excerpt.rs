@@ -51,6 +51,17 @@ impl Excerpt {
         Self { text, lines }
     }
 
+    /// Copies parts of a text, with nothing between them.
+    pub(super) fn of_pieces(original: &str, spans: &[Range<usize>]) -> Self {
+        let mut text = String::new();
+        let mut lines = Vec::new();
+        for span in spans {
+            lines.push(Line { in_excerpt: text.len(), in_original: span.start, follows_gap: true });
+            text.push_str(&original[span.clone()]);
+        }
+        Self { text, lines }
+    }
+
     pub(super) fn text(&self) -> &str {
         &self.text
     }

@@ -2,10 +2,10 @@
 
 use std::{ops::Range, sync::LazyLock};
 
-use aesp_records::{begins_with, is_among};
+use aesp_records::is_among;
 use regex::bytes::Regex;
 
-use super::{MAX_BYTES, TOWN, ends_with_house, has_house, is_address, is_house, may_be_line};
+use super::{MAX_BYTES, TOWN, ends_with_house, is_address, is_house, may_be_line};
 use crate::{given_names, margins, named_lines::is_closing, names, patterns::ascii, places, plausible};
 
 const MAX_BLOCK_LINES: usize = 6;
@@ -14,9 +14,6 @@ const MAX_NAME_BYTES: usize = 48;
 const DETAIL_SEPARATORS: [&str; 3] = [" | ", " · ", " • "];
 /// What stands between a street and its town in one line.
 const TOWN_SEPARATORS: [&str; 7] = [", ", " - ", " – ", " — ", " · ", " • ", " / "];
-/// The last words of buildings' names. Some are surnames too, but rarely at the beginning of an address.
-const BUILDINGS: [&str; 10] =
-    ["house", "cottage", "court", "lodge", "farm", "villa", "mansions", "manor", "place", "barn"];
 
 static LINE_BREAK: LazyLock<Regex> = LazyLock::new(|| ascii(r"(?i:<br ?/?>)(?:\r?\n)?|\n"));
 
@@ -155,25 +152,6 @@ pub fn addressed_blocks_in_html(text: &str) -> Vec<AddressedBlock> {
         .chain(plain_breaks.into_iter().flatten())
         .filter_map(block)
         .collect()
-}
-
-/// Returns the name that an address of one line begins with: `c/o Ann Trew, 12 Fore St, Truro`.
-pub fn addressee(address: &str) -> Option<Range<usize>> {
-    const CARE_OF: [&str; 8] = ["c/o ", "attn: ", "attn. ", "attn ", "fao ", "z. hd. ", "z.hd. ", "t.a.v. "];
-    if address.len() > 2 * MAX_BYTES {
-        return None;
-    }
-    let (first, rest) = address.split_once([',', ';'])?;
-    let start = CARE_OF.iter().find(|mark| begins_with(first, mark)).map_or(0, |mark| mark.len());
-    let name = first[start..].trim_ascii_end();
-    let is_building = start == 0 && name.rsplit(' ').next().is_some_and(|last| is_among(&BUILDINGS, last));
-    if is_building || !plausible::full_name(name) {
-        return None;
-    }
-    let lines = Vec::from_iter(rest.split([',', ';']).map(str::trim_ascii));
-    let is_person = start > 0 || given_names::has_given_name(name);
-    let is_at_house = is_person && has_house(rest.trim_ascii()) && !places::names_place(name);
-    (is_at_house || is_addressed(name, &lines, "")).then_some(start..start + name.len())
 }
 
 /// A name that may be a firm's needs both a street and a postcode. A year before a word reads as the latter.

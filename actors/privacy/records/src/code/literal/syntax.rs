@@ -183,6 +183,20 @@ pub(super) fn holds_data(bytes: &[u8], outer: &Bracket) -> bool {
     }
 }
 
+/// Returns whether a brace's name is a field's, as in the text format of Protocol Buffers: `birth_date {`.
+pub(super) fn names_block(text: &str, bracket: &Bracket) -> bool {
+    let name = &text[bracket.name.clone()];
+    let is_field = name.bytes().all(|byte| byte.is_ascii_lowercase() || byte == b'_');
+    is_field && (name.contains("birth") || name == "dob") && bracket.opener == b'{'
+}
+
+/// Returns the block whose name and a space end a range.
+pub(super) fn block_before(text: &str, range: Range<usize>) -> Option<Bracket> {
+    let before = text[range.clone()].strip_suffix(' ').filter(|_| text[range.end..].starts_with('{'))?;
+    let name = before.bytes().rev().take_while(|byte| is_word_byte(*byte)).count();
+    bracket(text.as_bytes(), range.start + before.len() - name).filter(|block| names_block(text, block))
+}
+
 /// Returns whether a number or null is followed by more items.
 fn begins_row(bytes: &[u8], at: usize) -> bool {
     let end = run_end(bytes, at, |byte| byte.is_ascii_alphanumeric() || matches!(byte, b'.' | b'-'));
