@@ -294,9 +294,7 @@ impl<'d> Evidence<'d> {
 
     /// An everyday surname isn't sought alone, so it is sought with the given name in the field before it.
     fn note_half_of_name(&mut self, half: &str) {
-        let is_given = |name: &str| {
-            !name.contains(' ') && everyday::is_distinctive(name) && given_names::has_given_name(name)
-        };
+        let is_given = |name: &str| !name.contains(' ') && given_names::has_given_name(name);
         if everyday::is_everyday(half) && is_given(&self.latest_name) {
             self.respelled
                 .push((&self.detector.rules.builtin.person, format!("{} {half}", self.latest_name)));

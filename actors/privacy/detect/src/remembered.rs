@@ -6,6 +6,7 @@ mod attached;
 mod cells;
 pub(crate) mod coincidences;
 pub(crate) mod columns;
+mod document;
 mod file_names;
 mod lines;
 mod longest;
@@ -34,7 +35,7 @@ use aesp_values::{
 };
 use ahash::{AHashMap, AHashSet};
 
-use self::{file_names::People, parts::Hidden, sketches::Sketches};
+use self::{file_names::People, sketches::Sketches};
 use crate::{DataType, Detector, Error, Finding, Fingerprint, Hints, Place};
 
 /// Below that of any other evidence, which then names the type.
@@ -68,6 +69,8 @@ struct Index {
     type_names: Vec<String>,
     sketches: Option<Sketches>,
     least_letters: usize,
+    /// Whether a document has a name with an everyday word.
+    has_cells: bool,
 }
 
 impl Index {
@@ -124,37 +127,6 @@ impl Remembered {
     #[must_use]
     pub fn new(key: [u8; 16]) -> Self {
         Self { key: HashKey(key), index: RwLock::default() }
-    }
-
-    /// Returns the values of a document, which are sought in that document alone. Nothing of them is stored, so the key is no secret.
-    pub(crate) fn of_document(values: &[(&Arc<DataType>, String)]) -> Option<Self> {
-        if values.is_empty() {
-            return None;
-        }
-        let key = HashKey([0; 16]);
-        let mut index = Index { least_letters: usize::MAX, ..Index::default() };
-        let mut sketches = Sketches::new();
-        for (data_type, value) in values {
-            if index.exact.contains(&key.exact(value)) || !is_distinctive(value) {
-                continue;
-            }
-            for spelling in spellings::of(Hidden { data_type, value, is_certain: true }) {
-                let Some(fingerprint) = key.fingerprint(&spelling) else { continue };
-                index.insert(&fingerprint, &data_type.name);
-                sketches.add(&spelling, data_type.name == PERSON);
-                // A date is found without its time.
-                let letters = spelling.chars().filter(|sign| sign.is_alphanumeric()).count();
-                let letters = if spelling.contains(':') { 0 } else { letters };
-                index.least_letters = index.least_letters.min(letters);
-            }
-        }
-        index.sketches = Some(sketches);
-        (!index.exact.is_empty()).then(|| Self { key, index: RwLock::new(index) })
-    }
-
-    /// Returns the fewest letters and digits that a text with one of a document's values has.
-    pub(crate) fn least_letters(&self) -> usize {
-        self.read().least_letters
     }
 
     /// Returns how many values there are.
@@ -257,8 +229,8 @@ impl Remembered {
             index = self.read();
         }
         if index.type_names.iter().any(|name| name == PERSON) {
-            // A document's own values, which have sketches, have no cells.
-            if index.sketches.is_none() {
+            // A document's own values have sketches, and seldom cells.
+            if index.sketches.is_none() || index.has_cells {
                 drop(index);
                 self.find_name_pairs(text, &mut found);
                 for name in honorifics::names_before(text, |name| self.is_name_in_cell(name)) {

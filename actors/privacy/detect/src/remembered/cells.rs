@@ -58,7 +58,7 @@ impl Remembered {
     }
 
     fn marked(&self, cell: &str) -> Option<Fingerprint> {
-        if cell.len() > MAX_BYTES { None } else { self.fingerprint(&[MARK, cell].concat()) }
+        if cell.len() > MAX_BYTES { None } else { self.fingerprint(&marked(cell)) }
     }
 
     pub(crate) fn type_of_cell<'d>(&self, detector: &'d Detector, cell: &str) -> Option<&'d Arc<DataType>> {
@@ -297,4 +297,9 @@ fn is_headless(text: &str, table: &HeadlessTable, hits: &[Hit<'_>]) -> bool {
 
 pub(super) fn overlaps(hits: &[Hit<'_>], span: &Range<usize>) -> bool {
     hits.get(hits.partition_point(|hit| hit.end <= span.start)).is_some_and(|hit| hit.start < span.end)
+}
+
+/// Returns the text by which a value is remembered as a cell.
+pub(super) fn marked(cell: &str) -> String {
+    [MARK, cell].concat()
 }

@@ -422,6 +422,7 @@ fn a_document_is_searched_for_the_same_spellings_as_later_ones() {
         "address,notes\n\"«LOCATION 31 Fore Street, Truro TR1 2AB»\",left at «LOCATION 31 Fore Street»\n",
         "last_name,notes\n«PERSON Adeyemi-Clarke»,Mrs «PERSON Adeyemi» rang\n",
         "last_name,address,notes\n«PERSON Voysey»,«LOCATION 880 Larkspur Avenue»,left at «LOCATION 880 Larkspur Ave»\n",
+        "full_name,notes\n«PERSON Mark Price»,M. «PERSON Price» rang\n",
         "phone,notes\n«PHONE_NUMBER +44 7700 900321»,ref «PHONE_NUMBER 07700900321»\n",
     ]);
 }
