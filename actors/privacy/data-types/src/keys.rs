@@ -379,7 +379,10 @@ impl Keys {
         let least = if field.weak.is_some() { "user".len() + 1 } else { SHORT_WORD_BYTES };
         let mut follows_word = false;
         self.trie.endings(&key[..start], |_, first| {
-            follows_word |= start - first >= least && begins_word(key, first)
+            // A `formname` is no `mname`.
+            follows_word |= start - first >= least
+                && begins_word(key, first)
+                && !key[first..start].eq_ignore_ascii_case(b"for")
         });
         follows_word
     }

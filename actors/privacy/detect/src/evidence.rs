@@ -294,7 +294,9 @@ impl<'d> Evidence<'d> {
 
     /// An everyday surname isn't sought alone, so it is sought with the given name in the field before it.
     fn note_half_of_name(&mut self, half: &str) {
-        let is_given = |name: &str| !name.contains(' ') && given_names::has_given_name(name);
+        let is_given = |name: &str| {
+            !name.contains(' ') && (given_names::has_given_name(name) || given_names::is_also_word(name))
+        };
         if everyday::is_everyday(half) && is_given(&self.latest_name) {
             self.respelled
                 .push((&self.detector.rules.builtin.person, format!("{} {half}", self.latest_name)));
@@ -336,6 +338,8 @@ impl<'d> Evidence<'d> {
             let value = hit.value(leaf.text);
             let is_half = hit.rule == rule_names::COLUMN && certainty::is_beside_other_half(&hit, leaf.text);
             hit.is_certain = is_half || certainty::is_certain(&hit, &value, certainty::form_of(&hit, leaf));
+            // A town is nobody's in particular, whatever its key says about it.
+            hit.is_certain &= !(hit.is_location() && certainty::names_town(leaf.name()));
             if is_half {
                 certainty::neighbours(&hit, leaf.text)[0].clone_into(&mut self.latest_name);
                 self.note_logins(&value);

@@ -12,6 +12,7 @@ use super::{NAME_PARTS, Owners, Ownership, is_address, is_of_function};
 const MAX_PLACES: usize = 8;
 /// A record with more names isn't about one person.
 const MAX_NAMES: usize = 8;
+const ACCOUNTS: [&str; 3] = ["IBAN_CODE", "CREDIT_CARD", "US_BANK_NUMBER"];
 
 /// Knows whose the values of earlier results are.
 pub(crate) trait Earlier {
@@ -25,7 +26,7 @@ pub(crate) trait Earlier {
 /// The person whom a record names.
 pub(super) struct Named {
     pub(super) ownership: Ownership,
-    /// Whether the record has her postal address, date of birth or number too. Its identifier may then be anybody's, as a shop's IBAN on her invoice is.
+    /// Whether the record has her postal address, date of birth or number too, or nothing but an account. Its identifier may then be anybody's, as a shop's IBAN on her invoice is.
     pub(super) is_confirmed: bool,
 }
 
@@ -42,6 +43,8 @@ struct Record<'a> {
     /// Whose that is in this result.
     subjects: Vec<PrincipalId>,
     has_mail_address: bool,
+    /// Whether it has an identifier that is no account or card. One person has many of those, so they show no second person.
+    has_own_identifier: bool,
 }
 
 impl<'a> Record<'a> {
@@ -57,6 +60,8 @@ impl<'a> Record<'a> {
             self.subjects = owners.of(finding).owners;
         }
         self.has_mail_address |= is_address(finding);
+        self.has_own_identifier |=
+            finding.data_type.identifies && !ACCOUNTS.contains(&finding.data_type.name.as_str());
         match finding.data_type.name.as_str() {
             // A name without a key may be a mere mention.
             "PERSON" if finding.rule != REMEMBERED && self.name.len() <= NAME_PARTS => {
@@ -92,7 +97,16 @@ impl<'a> Record<'a> {
         let details = self.places.iter().chain(&self.identifier);
         let is_confirmed = self.has_identifier_of(&ownership)
             || details.filter_map(|detail| earlier.owners_of(detail)).any(is_hers);
+        let is_confirmed = is_confirmed || self.has_only_account();
         (is_confirmed || self.identifier.is_none()).then_some(Named { ownership, is_confirmed })
+    }
+
+    /// Returns whether nothing beside its name could show a namesake.
+    fn has_only_account(&self) -> bool {
+        self.identifier.is_some()
+            && !self.has_own_identifier
+            && self.places.is_empty()
+            && self.birth_date.is_none()
     }
 
     /// Returns whether it has an identifier that the earlier record had too. One with a form of its own, such as an IBAN, isn't remembered.

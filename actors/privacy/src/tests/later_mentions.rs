@@ -77,3 +77,14 @@ async fn a_call_with_her_token_is_about_one_person_whatever_else_stood_beside_he
         assert!(!fields["subjects"].contains(&fixture.subject("udo@example.com").await.to_string()));
     }
 }
+
+#[tokio::test]
+async fn her_name_beside_an_account_is_erased_and_the_account_is_counted() {
+    let later = "account_holder,iban\nIlka Brodersen,GB82WEST12345698765432\n";
+    let (left, counted) = left_of(later).await;
+    assert_eq!(left, ["GB82WEST12345698765432"]);
+    assert_eq!(
+        counted,
+        [Reversible { data_type: "IBAN_CODE".into(), reason: Reason::OtherIdentifier, values: 1 }]
+    );
+}

@@ -4,7 +4,7 @@ use std::ops::Range;
 
 use aesp_decode::words::{is_letter_at, run_end, run_start};
 
-use crate::{everyday, file_names::is_in_file_name};
+use crate::{everyday, file_names::is_in_file_name, given_names::is_also_word};
 
 /// With one more letter, a shorter surname is often another word.
 const MIN_SURNAME_LETTERS: usize = 5;
@@ -93,11 +93,14 @@ pub fn with_initial(before: &str, name: &str) -> Option<String> {
 
 /// Returns a full name, or else a name and the word before it, as one word in lower case: `anntrewin`.
 pub fn of_name(before: &str, name: &str) -> Option<String> {
-    const MIN_LETTERS: usize = 8;
+    const MIN_LETTERS: usize = 7;
     let (first, last) = outer_words(before, name);
     let is_word = |word: &str| word.len() > 1 && word.bytes().all(|byte| byte.is_ascii_alphabetic());
-    let is_telling =
-        || first.len() + last.len() >= MIN_LETTERS && [first, last].into_iter().any(everyday::is_distinctive);
+    let is_telling = || {
+        first.len() + last.len() >= MIN_LETTERS
+            && ([first, last].into_iter().any(everyday::is_distinctive) || is_also_word(first))
+            && !everyday::is_common_word(&[first, last].concat())
+    };
     (is_word(first) && is_word(last) && is_telling()).then(|| [first, last].concat().to_ascii_lowercase())
 }
 

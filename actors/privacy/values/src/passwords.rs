@@ -164,17 +164,25 @@ fn names_algorithm(word: &str) -> bool {
     NAMES.iter().any(|name| lower.contains(name))
 }
 
-/// Returns whether a word under `pass` or `pw` may be a password.
+/// Returns whether a word or a few under `pass` or `pw` may be a password.
 pub fn is_word_under_pass(key: &str, value: &Leaf<'_>) -> bool {
     is_among(&["pass", "pw"], key)
         && value.form() == Form::Data
         && value.text.len() >= "admin".len()
-        && value.text.trim_end_matches('=').bytes().all(|byte| byte.is_ascii_alphabetic())
+        && (value.text.trim_end_matches('=').bytes().all(|byte| byte.is_ascii_alphabetic())
+            || is_short_phrase(value.text))
         && !is_among(
             &["passed", "failed", "skipped", "pending", "error", "false", "first", "final"],
             value.text,
         )
         && plausible::password(value.text)
+}
+
+fn is_short_phrase(value: &str) -> bool {
+    const MAX_WORDS: usize = 5;
+    value.starts_with(char::is_alphabetic)
+        && (2..=MAX_WORDS).contains(&value.split(' ').count())
+        && !value.contains('\n')
 }
 
 /// Returns whether a word is the password of an environment variable such as `WIFI_PASS`. Shorter ones are flags and counts.

@@ -77,3 +77,12 @@ pub fn is_about_device(value: &str) -> bool {
 pub fn may_be_count(value: &str) -> bool {
     value.len() <= "99999".len() && !value.starts_with('0') && crate::plausible::is_digits(value)
 }
+
+/// Returns whether a number under `mobile` may be a figure beside those of other devices.
+#[inline]
+pub fn may_count_devices(key: &str, value: &str) -> bool {
+    key.eq_ignore_ascii_case("mobile")
+        && value.len() <= "9999999".len()
+        && !value.starts_with('0')
+        && crate::plausible::is_digits(value)
+}

@@ -8,7 +8,8 @@ use aesp_data_types::{
 };
 
 use super::scope::{
-    HOLDS_NAMES, HOLDS_PLACES, IN_DEPARTMENT, IN_SHOP, OF_ACCOUNT, OF_OBJECT, OF_PERSON, OF_PLACE, OF_SALE,
+    COUNTED, HOLDS_NAMES, HOLDS_PLACES, IN_DEPARTMENT, IN_SHOP, OF_ACCOUNT, OF_OBJECT, OF_PERSON, OF_PLACE,
+    OF_SALE,
 };
 
 /// These count at the end of any name: `annual_salary`.
@@ -64,7 +65,12 @@ pub(super) fn shown_by(name: &str) -> u32 {
     // `Salary (EUR)`
     let noted = name.strip_suffix(')').and_then(|rest| rest.rsplit_once('('));
     let name = noted.map_or(name, |(name, _)| name).as_bytes();
-    let mut shows = 0;
+    // Beside these, `mobile` and `phone` are kinds of devices.
+    let mut shows = if [&b"desktop"[..], b"tablet"].iter().any(|device| name.eq_ignore_ascii_case(device)) {
+        COUNTED
+    } else {
+        0
+    };
     TRIE.endings(name, |bits, start| {
         let bits = u32::try_from(bits).unwrap_or_default();
         if bits & IS_ENDING != 0 || name[..start].iter().rev().all(|byte| is_separator(*byte)) {

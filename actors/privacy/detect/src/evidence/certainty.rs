@@ -89,6 +89,13 @@ pub(super) fn is_own_number(hit: &Hit<'_>, value: &str) -> bool {
         && value.bytes().filter(u8::is_ascii_digit).count() >= MIN_OWN_DIGITS
 }
 
+/// Returns whether a key is like `billing_city`.
+pub(super) fn names_town(key: &str) -> bool {
+    let mut words = aesp_values::key_words::words(key);
+    words.next().is_some_and(|first| !first.eq_ignore_ascii_case("birth"))
+        && words.last().is_some_and(|last| aesp_records::is_among(&["city", "town"], last))
+}
+
 fn is_identifier(value: &str) -> bool {
     value.bytes().all(|byte| byte.is_ascii_alphabetic() || matches!(byte, b'_' | b'-' | b'.'))
 }

@@ -71,7 +71,7 @@ pub(super) const PERSON_TYPE: u32 = 1 << 19;
 pub(super) const SUPPLIED: u32 = 1 << 20;
 /// A null under the key of an identifier or a date of birth.
 pub(super) const PERSONAL_NULL: u32 = 1 << 21;
-/// A number under `email`, which counts messages.
+/// A number under `email`, which counts messages, or a member such as `desktop`.
 pub(super) const COUNTED: u32 = 1 << 22;
 /// A name under a key such as `last`, which is one only beside its other half.
 pub(super) const HALF_NAMED: u32 = 1 << 23;

@@ -127,7 +127,9 @@ impl<'d> Evidence<'d> {
         if key.is_certain && leaf.form() == Form::Data && phones::may_be_count(leaf.text) {
             self.scratch.retain(|hit| hit.data_type.name != "PHONE_NUMBER" || hit.rule != rule_names::KEY);
         }
-        let is_open = self.scratch.is_empty() && !has_patterns;
+        let may_count =
+            phones::may_count_devices(leaf.name(), leaf.text) && self.doubt_count(scope, key, leaf);
+        let is_open = self.scratch.is_empty() && !has_patterns && !may_count;
         let is_enclosed = is_open && scope.enclosing.is_some() && self.enclosed_value(scope, leaf);
         if is_open && !is_enclosed && !self.detail(scope, key, leaf) {
             self.without_hits(scope, key, leaf);
@@ -147,6 +149,16 @@ impl<'d> Evidence<'d> {
             self.keep_displaced(leaf, key, displaced);
             self.show(scope, key, leaf);
         }
+    }
+
+    /// Leaves it to the record whether a key's hit is a figure. Returns whether there was one.
+    fn doubt_count(&mut self, scope: &mut Scope<'d>, key: Key<'d>, leaf: &Leaf<'_>) -> bool {
+        let Some(rule) = key.rules.first().filter(|_| leaf.form() == Form::Data) else { return false };
+        let has_hit = self.scratch.pop_if(|hit| hit.rule == rule_names::KEY).is_some();
+        if has_hit {
+            self.unusual(scope, key, rule, leaf);
+        }
+        has_hit
     }
 
     /// Judges a value in which neither a pattern nor its key's rules have found anything.

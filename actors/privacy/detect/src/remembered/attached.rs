@@ -45,7 +45,11 @@ impl Remembered {
             let given = before.rsplit(is_outside).next().unwrap_or_default();
             let surname = after.split(is_outside).next().unwrap_or_default();
             // Programs join everyday words too: `max_price`.
-            let is_login = || text[sign..].starts_with('.') || is_in_file_name(&text[sign..]);
+            let is_login = || {
+                text[sign..].starts_with('.')
+                    || is_in_file_name(&text[sign..])
+                    || (text[sign..].starts_with('-') && text[..sign - given.len()].ends_with('/'))
+            };
             let is_short = || !everyday::is_everyday(given) && is_in_file_name(&text[sign..]);
             let is_telling =
                 || everyday::is_distinctive(given) || (is_also_word(given) && is_login()) || is_short();

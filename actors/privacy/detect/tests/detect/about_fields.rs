@@ -176,3 +176,22 @@ fn the_other_word_for_a_half_of_a_name_is_a_label() {
 fn the_code_of_an_error_is_no_value() {
     check_texts(&["{\"password\": \"too_short\", \"last_name\": \"missing_value\"}"]);
 }
+
+#[test]
+fn figures_of_devices_and_spans_of_years_are_no_phone_numbers() {
+    check_texts(&[
+        "date,desktop,mobile\n2026-01-01,120345,234567\n",
+        "{\"breakpoints\":{\"phone\":375,\"tablet\":768}}",
+        "{\"mobile\":\"«PHONE_NUMBER 5550123»\"}",
+        "Mobile Communications GmbH\nCopyright (C) 2016-2017\n",
+        "{\"formname\":\"Telnet\"}",
+    ]);
+}
+
+#[test]
+fn a_few_words_under_pass_are_a_password_beside_a_login() {
+    check_texts(&[
+        "{\"user\":\"app\",\"pass\":\"«PASSWORD Blue Horse 77!»\"}",
+        "{\"test\":\"x\",\"pass\":\"all checks ok\"}",
+    ]);
+}

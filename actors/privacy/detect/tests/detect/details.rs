@@ -962,3 +962,11 @@ fn the_date_or_the_password_in_a_longer_value_stays_hidden() {
     }
     assert_eq!(after("credentials: app:Tig3r991x\n")("Use Tig3r991x."), "Use [SECRET].");
 }
+
+#[test]
+fn a_town_under_a_longer_key_is_not_sought_in_sentences() {
+    assert_eq!(
+        after("id,billing_city\n1,London\n")("London Calling is an album."),
+        "London Calling is an album."
+    );
+}

@@ -423,6 +423,8 @@ fn a_document_is_searched_for_the_same_spellings_as_later_ones() {
         "last_name,notes\n«PERSON Adeyemi-Clarke»,Mrs «PERSON Adeyemi» rang\n",
         "last_name,address,notes\n«PERSON Voysey»,«LOCATION 880 Larkspur Avenue»,left at «LOCATION 880 Larkspur Ave»\n",
         "full_name,notes\n«PERSON Mark Price»,M. «PERSON Price» rang\n",
+        "first_name,last_name,url\n«PERSON Mark»,«PERSON Young»,https://example.org/in/«PERSON mark-young»-12\n",
+        "first_name,last_name,url\n«PERSON Wei»,«PERSON Chen»,https://example.org/in/«PERSON weichen»\n",
         "phone,notes\n«PHONE_NUMBER +44 7700 900321»,ref «PHONE_NUMBER 07700900321»\n",
     ]);
 }

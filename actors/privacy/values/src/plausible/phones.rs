@@ -16,7 +16,15 @@ pub fn is_date(value: &str) -> bool {
     matches!(groups[..], [a, b, c] if b.len() <= 2 && ((is_year(a) && c.len() <= 2) || (is_year(c) && a.len() <= 2)))
 }
 
-/// Refuses dates, decimal fractions and IP addresses.
+fn is_span_of_years(number: &str) -> bool {
+    let year = |digits: &str| digits.parse::<u16>().ok().filter(|year| (1970..2040).contains(year));
+    number
+        .split_once('-')
+        .and_then(|(first, last)| year(first).zip(year(last)))
+        .is_some_and(|(first, last)| first < last)
+}
+
+/// Refuses dates, years, decimal fractions and IP addresses.
 pub fn phone(value: &str) -> bool {
     let number = subscriber(value);
     let is_fraction = number
@@ -27,6 +35,7 @@ pub fn phone(value: &str) -> bool {
     (7..=15 + 2 * usize::from(number.starts_with("00"))).contains(&digits.len())
         && digits.iter().any(|digit| *digit != digits[0])
         && !is_date(number)
+        && !is_span_of_years(number)
         && !is_fraction
         && number.parse::<Ipv4Addr>().is_err()
 }
