@@ -7,6 +7,7 @@ use std::{mem::replace, ops::Range};
 
 use aesp_records::is_among;
 
+pub use self::tables::NAME_COLUMNS;
 use self::{attributes::PickedKeys, tables::Tables};
 use crate::{
     expressions::{MAX_BYTES, OBJECTS, Shown},

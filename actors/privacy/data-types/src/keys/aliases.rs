@@ -3,9 +3,10 @@
 use std::collections::BTreeMap;
 
 use aesp_decode::{
-    aliases::{Alias, aliases_in},
+    aliases::{Alias, NAME_COLUMNS, aliases_in},
     expressions::shown_by_heading,
 };
+use aesp_values::key_words::words;
 
 use super::{Key, Keys, Role};
 use crate::{rule::is_among, unusual::needs_digit};
@@ -20,10 +21,20 @@ const ENVELOPE: [&str; 14] = [
 
 /// Tables of people, in the singular.
 #[rustfmt::skip]
-const PEOPLE: [&str; 16] = [
+const PEOPLE: [&str; 26] = [
     "customer", "user", "employee", "patient", "person", "people", "contact", "member", "student", "guest", "staff", "passenger", "applicant",
-    "candidate", "teacher", "doctor",
+    "candidate", "teacher", "doctor", "pupil", "volunteer", "attendee", "participant", "subscriber", "resident", "nurse", "kunden", "mitarbeiter", "children",
 ];
+/// Tables that have no `name`, in the singular.
+#[rustfmt::skip]
+const NAMELESS: [&str; 16] = [
+    "order", "invoice", "payment", "transaction", "purchase", "sale", "booking", "reservation", "visit", "appointment", "ticket", "review",
+    "comment", "session", "login", "loan",
+];
+/// What follows the word for a table's rows in its name.
+#[rustfmt::skip]
+const TABLE_SUFFIXES: [&str; 14] =
+    ["backup", "bak", "old", "new", "copy", "tmp", "temp", "archive", "view", "table", "tbl", "list", "data", "master"];
 
 /// Tables of goods, whose names may read as people's.
 #[rustfmt::skip]
@@ -41,18 +52,12 @@ fn names_goods(alias: &Alias<'_>) -> bool {
         && matches!(alias.tables[..], [table] if is_of_goods(table))
 }
 
-/// Returns the key for one of an alias's columns, if it is the `name` in a table of people. Goods beside them have that column more surely.
-fn key_of_name(alias: &Alias<'_>, column: &str) -> Option<&'static str> {
-    let is_of_people = |table: &&str| is_among(&PEOPLE, table.strip_suffix(['s', 'S']).unwrap_or(table));
-    if !alias.tables.iter().any(is_of_people) || alias.tables.iter().any(|table| is_of_goods(table)) {
-        return None;
-    }
-    match column {
-        _ if column.eq_ignore_ascii_case("name") && alias.tables.len() == 1 => Some("full_name"),
-        // The table may have no such column, so this key needs the form of a full name.
-        _ if column.eq_ignore_ascii_case("name") || column == "*" => Some("customer"),
-        _ => None,
-    }
+/// Returns what a table lists, in the singular: the `customer` of `crm_customers_2024`.
+fn row_of(table: &str) -> &str {
+    let is_telling = |word: &&str| word.starts_with(char::is_alphabetic) && !is_among(&TABLE_SUFFIXES, word);
+    let word = words(table).filter(is_telling).last().unwrap_or_default();
+    let word = word.trim_end_matches(|last: char| last.is_ascii_digit());
+    word.strip_suffix(['s', 'S']).unwrap_or(word)
 }
 
 /// Orders the columns of an expression. The values of the later ones are found by their form too, so the first gives the key.
@@ -82,7 +87,7 @@ impl Keys {
             let name = alias.name.to_lowercase();
             let columns = alias.columns.iter().filter_map(|column| {
                 let own = || self.is_sensitive(column).then(|| (*column).to_owned());
-                let name = || key_of_name(alias, column).map(str::to_owned);
+                let name = || self.key_of_name(alias, column).map(str::to_owned);
                 found.get(&column.to_lowercase()).cloned().or_else(own).or_else(name)
             });
             let column = self.combined(columns.collect(), alias.is_joined);
@@ -106,6 +111,25 @@ impl Keys {
             found.insert("name".into(), "product_name".into());
         }
         found
+    }
+
+    /// Returns the key for one of an alias's columns, if it is a name in a table of people.
+    fn key_of_name(&self, alias: &Alias<'_>, column: &str) -> Option<&'static str> {
+        let has_people = |table: &str| is_among(&PEOPLE, row_of(table));
+        // Clients and authors may be firms.
+        let may_have_people =
+            |table: &&str| has_people(table) || self.read_name(row_of(table).as_bytes()).role == Role::Person;
+        let mut named = alias.tables.iter().filter(|table| !is_among(&NAMELESS, row_of(table))).peekable();
+        if named.peek().is_none() || !named.all(may_have_people) {
+            return None;
+        }
+        let is_name = is_among(&NAME_COLUMNS, column);
+        if is_name && alias.tables.iter().any(|table| has_people(table)) {
+            Some("full_name")
+        } else {
+            // A table may have no such column, so this key needs the form of a full name.
+            (is_name || column == "*").then_some("customer")
+        }
     }
 
     /// Returns the key for a value that has any of these columns.

@@ -6,6 +6,12 @@ use crate::sql_tokens::{Tokens, is_in_name};
 
 /// So many tables of a query are compared with each of its columns.
 const MAX_TABLES: usize = 64;
+/// After these, a comma divides no tables.
+const AFTER_TABLES: [&str; 12] =
+    ["where", "group", "order", "select", "union", "limit", "returning", "window", "on", "(", ")", ";"];
+/// The columns that have a person's name only in a table of people.
+pub const NAME_COLUMNS: [&str; 8] =
+    ["name", "display_name", "first", "middle", "last", "given", "family", "nickname"];
 
 struct Table<'q> {
     name: &'q str,
@@ -18,24 +24,28 @@ pub(super) struct Tables<'q>(Vec<Table<'q>>);
 impl<'q> Tables<'q> {
     pub(super) fn of(query: &'q str) -> Self {
         let words = Vec::from_iter(Tokens { query, at: 0 }.map(|token| unquoted(&query[token])));
-        let starts = (0..words.len()).filter(|at| is_among(&["from", "join"], words[*at]));
+        let mut is_in_from = false;
+        let starts = (0..words.len()).filter(|at| {
+            let word = words[*at];
+            is_in_from = word.eq_ignore_ascii_case("from") || (is_in_from && !is_among(&AFTER_TABLES, word));
+            is_among(&["from", "join", "update"], word) || (is_in_from && word == ",")
+        });
         Self(starts.take(MAX_TABLES).filter_map(|at| table(&words[at + 1..])).collect())
     }
 
-    /// Returns the table of `c.*`, or of `*` in a query of one table.
+    /// Returns the table of `c.*`, or those of `*`.
     pub(super) fn of_star(&self, star: &str) -> Vec<&'q str> {
         match star.strip_suffix(".*") {
             Some(qualifier) => self.called(qualifier),
-            None if self.0.len() == 1 => self.names(),
-            None => Vec::new(),
+            None => self.names(),
         }
     }
 
-    /// Returns the tables that the column `name` in an expression may be from. A subquery has its own.
+    /// Returns the tables that one of the [`NAME_COLUMNS`] in an expression may be from. A subquery has its own.
     pub(super) fn of_name(&self, expression: &'q str) -> Vec<&'q str> {
         let words =
             Vec::from_iter(Tokens { query: expression, at: 0 }.map(|token| unquoted(&expression[token])));
-        let Some(at) = words.iter().position(|word| word.eq_ignore_ascii_case("name")) else {
+        let Some(at) = words.iter().position(|word| is_among(&NAME_COLUMNS, word)) else {
             return Vec::new();
         };
         if let [.., qualifier, "."] = words[..at] {

@@ -296,6 +296,10 @@ fn the_name_in_a_table_of_goods_is_nobodys() {
 fn the_name_of_a_table_of_people_stays_one_in_an_expression() {
     for query in [
         "SELECT trim(name) AS who FROM customers",
+        "SELECT c.name AS who FROM orders o, crm_customers_2024 c WHERE c.id = o.customer_id",
+        "SELECT name AS who FROM clients",
+        "SELECT last AS who FROM people",
+        "UPDATE customers SET tier = 2 RETURNING name AS who",
         "SELECT coalesce(c.name, 'guest') AS who FROM orders o LEFT JOIN customers c ON c.id = o.customer_id",
         "SELECT (SELECT name FROM customers WHERE id = customer_id) AS who FROM orders",
     ] {
