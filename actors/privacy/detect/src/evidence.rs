@@ -397,11 +397,13 @@ impl<'d> Evidence<'d> {
         if self.scratch.is_empty() && plausible::full_name(name.text) && !places::names_place(name.text) {
             let person = &self.detector.rules.builtin.person;
             let hit = Hit::new(0, name.text.len(), person, unlisted::CONFIDENCE, Basis::Surroundings);
-            if given_names::has_given_name(name.text) {
+            let is_common = given_names::has_given_name(name.text);
+            self.doubts.count_key(is_common);
+            if is_common {
                 self.scratch.push(hit.by(rule_names::RECORD));
             } else {
                 // The address in its record may spell it.
-                self.doubt(scope, hit, Kind::Title, name);
+                self.doubt(scope, hit, Kind::Key, name);
             }
         }
         self.keep_all(name)

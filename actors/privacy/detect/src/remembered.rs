@@ -29,8 +29,9 @@ use aesp_fingerprint::{HashKey, next_part, plain_part, whole_number};
 use aesp_scan::Budget;
 use aesp_values::{
     dates::Date,
-    everyday::is_distinctive,
+    everyday::{is_common_word, is_distinctive, is_everyday},
     file_names::{folders, is_in_file_name, stems},
+    given_names::is_also_word,
     honorifics, names, nearby_names,
 };
 use ahash::{AHashMap, AHashSet};
@@ -300,6 +301,17 @@ impl Remembered {
         let is_exact = |written: &str| index.exact.contains(&self.key.exact(written));
         if text.get(whole.clone()).is_some_and(is_exact) {
             return Some(whole);
+        }
+        // `Brown will pay` has no Will Brown.
+        let ends_in_word = |(_, last): (&str, &str)| {
+            last.starts_with(char::is_lowercase)
+                && (is_everyday(last) || is_common_word(last) || is_also_word(last))
+        };
+        if index.type_names[value.data_type] == PERSON
+            && written.starts_with(char::is_uppercase)
+            && written.rsplit_once(' ').is_some_and(ends_in_word)
+        {
+            return None;
         }
         let is_short_word =
             written.chars().all(char::is_alphabetic) && written.chars().count() < ANY_CASE_LETTERS;

@@ -6,6 +6,8 @@ mod statement;
 mod strings;
 mod values;
 
+pub use values::passes_value;
+
 use std::{borrow::Cow, ops::Range};
 
 use aesp_record_model::{Container, Escapes, Input, Records, Vocabulary, words::has_digit};

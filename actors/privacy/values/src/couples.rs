@@ -54,7 +54,7 @@ pub fn is_path(value: &str) -> bool {
 pub fn full_name_or_couple(value: &str) -> bool {
     let has_full_name = |(one, other)| plausible::full_name(one) || plausible::full_name(other);
     (plausible::full_name(value) && !everyday::is_ordinary_phrase(value))
-        || names::is_chinese(value)
+        || crate::east_asian::is_name(value)
         || names::is_inverted_without_space(value)
         || (is_couple(value) && partners(value).is_some_and(has_full_name))
 }

@@ -12,7 +12,7 @@ pub static TRANSLATIONS: &[(&str, &str)] = &[
         meisjesnaam|nazwisko rodowe|efternavn|etternavn|sukunimi|příjmení|priezvisko|vezetéknév|anyja neve|születési név|nume de familie|επώνυμο|soyad|soyadı|soyisim|фамилия|прізвище|\
         姓|苗字|姓氏|セイ"),
     ("full name", "vollständiger Name|Kontoinhaber|Kto.-Inhaber|Karteninhaber|nom complet|nombre completo|nome completo|cognome e nome|sobrenome e nome|surname and name|surname and first name|volledige naam|teljes név|\
-        ονοματεπώνυμο|ФИО|полное имя|ПІБ|氏名|お名前|フリガナ|ふりがな|姓名|全名|성명|이름|성함|환자명|고객명|회원명|\
+        ονοματεπώνυμο|ФИО|полное имя|ПІБ|氏名|お名前|フリガナ|ふりがな|姓名|全名|성명|이름|성함|환자명|고객명|회원명|수령인|받는분|주문자|예금주|宛名|口座名義|户名|戶名|\
         nome da mãe|nome do pai|nome mãe|nome pai|nome social|imię ojca|imię matki|nombre de la madre|nombre del padre"),
     ("name", "nom|nombre|nome|naam|namn|navn|nimi|jméno|név|nume|όνομα|ad|adı|isim|имя|ім'я|名|名前|성"),
     ("nickname", "Spitzname|surnom|apodo|soprannome|bijnaam|pseudonim|ニックネーム|昵称|暱稱|닉네임"),
@@ -26,7 +26,7 @@ pub static TRANSLATIONS: &[(&str, &str)] = &[
     ("street", "Straße|Straße und Hausnummer|Straße Hausnummer|Straße u Nr|Straße und Nr|Straße Nr|Straße u Hausnummer|Str Nr|Straße Hausnr|Anschrift|Adresszeile|Adresszusatz|Postfach|rue|boîte postale|\
         complément d'adresse|calle|calle y número|domicilio|apartado postal|rua|logradouro|morada|caixa postal|casella postale|straat|\
         straatnaam|postbus|ulica|ulica i numer|woonadres|hemadress|kotiosoite|gatuadress|gateadresse|katuosoite|lähiosoite|ulice|utca|strada|οδός|sokak|cadde|улица|вулиця|住所|番地|街道|\
-        详细地址|住址"),
+        详细地址|住址|배송지"),
     ("address", "Adresse|Adressen|adresse postale|adresse ligne|dirección|dirección postal|endereço|indirizzo|adres|adres zamieszkania|adress|osoite|adresa|bydliště|bydlisko|\
         lakcím|διεύθυνση|adresi|адрес|адрес проживания|адрес регистрации|адреса|地址|주소"),
     ("city", "Stadt|Ort|ville|commune|ciudad|localidad|población|municipio|cidade|bairro|città|comune|località|plaats|stad|miasto|miejscowość|\
@@ -53,7 +53,7 @@ pub static TRANSLATIONS: &[(&str, &str)] = &[
         cartão de crédito|carta di credito|numero carta|kaartnummer|numer karty|kortnummer|kart numarası|номер карты|カード番号|卡号|卡號|\
         카드번호"),
     ("bank account", "Kontonummer|Kto-Nr|Konto-Nr|numéro de compte|N° de compte|N° compte|RIB|número de cuenta|número da conta|numero di conto|rekeningnummer|numer konta|\
-        hesap numarası|номер счёта|口座番号|银行账号|계좌번호"),
+        hesap numarası|номер счёта|口座番号|银行账号|账号|帳號|계좌번호"),
     ("passport", "Passnummer|passaporte|passaporto|paspoort|paszport|paszportu|pasaport|паспорт|паспорта|パスポート|旅券|护照|護照|여권"),
     ("national id", "Ausweisnummer|Ausweis-Nr|N° SS|Nº SS|No SS|Num SS|numéro SS|carte d'identité|cédula|documento de identidad|carta d'identità|dowód osobisty|dowodu osobistego|nr dowodu|numer dowodu|seguridad social|rodné číslo|CPR-nummer|\
         kimlik|TCKN|Sozialversicherungsnummer|SV-Nummer|SV-Nr|СНИЛС|マイナンバー|個人番号|身份证|身份证号|身分證字號|주민등록번호|주민번호"),

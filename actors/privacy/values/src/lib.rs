@@ -20,6 +20,7 @@ pub mod dates;
 pub mod declensions;
 pub mod defaults;
 pub mod diffs;
+mod east_asian;
 pub mod entries;
 pub mod everyday;
 pub mod file_names;

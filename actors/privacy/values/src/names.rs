@@ -138,17 +138,6 @@ pub fn is_whole(name: &str) -> bool {
         && plausible::name(name)
 }
 
-/// The commonest surnames of China, in simplified and traditional characters.
-const CHINESE_SURNAMES: &str = "王李张張刘劉陈陳杨楊黄黃赵趙吴吳周徐孙孫马馬朱胡郭何林罗羅高郑鄭梁谢謝宋唐许許韩韓邓鄧冯馮曹彭曾肖田董潘袁蔡蒋蔣余于杜叶葉程\
-    魏苏蘇吕呂丁任卢盧姚沈钟鍾姜崔谭譚陆陸范汪廖石金韦贾賈夏付方邹熊白孟秦邱侯江尹薛闫雷龙黎史陶贺毛段郝顾龚邵万钱戴严莫孔";
-
-/// Returns whether a value is a common Chinese surname with a given name of one or two characters.
-pub fn is_chinese(value: &str) -> bool {
-    matches!(value.len(), 6 | 9)
-        && value.chars().all(|sign| matches!(sign, '\u{4e00}'..='\u{9fff}'))
-        && value.starts_with(|first| CHINESE_SURNAMES.contains(first))
-}
-
 /// Returns whether a value begins with a name, though its signs are those of code or a template: `Lee {Byron}`, `Lee[Byron]`.
 pub fn has_signs(value: &str) -> bool {
     let value = value.trim_start_matches(['[', '(', '*', '_']);

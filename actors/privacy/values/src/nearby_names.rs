@@ -29,14 +29,25 @@ const RELATIVES: [&str; 24] = [
 const DETAIL_WORDS: [&str; 11] =
     ["was", "on", "at", "am", "age", "aged", "no", "number", "tel", "phone", "mobile"];
 
-/// Returns the name that labels an identifier in a list of contacts: `Ann Trew: 020 7946 0958`.
+/// Returns the words with a name's form that label an identifier in a list of contacts: `Ann Trew: 020 7946 0958`.
 pub fn name_as_label(text: &str, identifier: usize) -> Option<Range<usize>> {
     let label = [": ", " - ", " – "].iter().find_map(|sign| text[..identifier].strip_suffix(sign))?;
     let near = label.ceil_char_boundary(label.len().saturating_sub(MAX_DISTANCE_BYTES));
     let name = named_lines::without_marks(margins::content(label[near..].rsplit('\n').next()?, true));
     let start = label.len() - name.len();
     let name = name.trim_end_matches('*');
-    (is_person(name) && given_names::has_given_name(name)).then_some(start..start + name.len())
+    is_person(name).then_some(start..start + name.len())
+}
+
+/// Returns the same in a map whose keys and values have quotes: `'Ann Trew': '020 7946 0958'`.
+pub fn name_as_key(text: &str, identifier: usize) -> Option<Range<usize>> {
+    const QUOTES: [char; 2] = ['"', '\''];
+    let before = text[..identifier].strip_suffix(QUOTES)?;
+    let key = before.strip_suffix(' ').unwrap_or(before).strip_suffix(':')?;
+    let quote = key.chars().next_back().filter(|last| QUOTES.contains(last))?;
+    let end = key.len() - 1;
+    let name = key[key.ceil_char_boundary(end.saturating_sub(MAX_DISTANCE_BYTES))..end].rsplit_once(quote)?.1;
+    is_person(name).then_some(end - name.len()..end)
 }
 
 /// Returns the full name that a sentence has right before a detail of its person: `Ann Trew (born 3 May 1980)`, `Ann Trew, 45F, MRN 48291`.

@@ -195,6 +195,9 @@ pub(super) static ROWS: &[Row] = &[
     row("MEDICAL_RECORD_NUMBER", "a medical record number", HEALTH).shape(ANY_NUMBER).check(is_long).context("mrn|medical record|patient id|patient number")
         .fields("mrn|mrn id|medical record|patient id|patient number|chart no|chart number|hospital no|hospital number|patient no")
         .examples(&["MRN «A-0048213»", "patient_id: 7"]),
+    // A merge request's number is shorter.
+    row("MEDICAL_RECORD_NUMBER", "", HEALTH).shape(ANY_NUMBER).check(|value| checksums::digits(value).len() >= 7).fields("mr no|mr number")
+        .examples(&["MR No: «00448812»", "MR No: 12345"]),
     row("HEALTH_INSURANCE_ID", "a health insurance number", HEALTH).shape(ANY_NUMBER).check(is_long)
         .named("health insurance|health plan id|health plan number|insurance id|insurance member id|medicaid|medicaid id|health card|ehic|versichertennummer")
         .weak_fields("insurance number|insurance no|insurance num|insurance nr|insurance policy number|insurance policy no")

@@ -4,7 +4,11 @@ use std::ops::Range;
 
 use aesp_records::{Event, Form};
 use aesp_scan::Hit;
-use aesp_values::nearby_names::{name_as_label, name_before_detail, name_of_entry, names_near};
+use aesp_values::{
+    everyday::is_ordinary_phrase,
+    given_names::has_given_name,
+    nearby_names::{name_as_key, name_as_label, name_before_detail, name_of_entry, names_near},
+};
 use ahash::AHashSet;
 
 pub(super) const CONFIDENCE: f32 = 0.8;
@@ -21,10 +25,14 @@ pub(super) fn names(text: &str, events: &[Event<'_>], identifiers: &[Hit<'_>]) -
     };
     let fields: AHashSet<_> = events.iter().filter_map(field).collect();
     let addresses = identifiers.iter().map(|hit| hit.start..hit.end).filter(|span| !fields.contains(span));
-    let names = |span: Range<usize>| {
-        names_near(text, span.clone()).into_iter().chain(name_as_label(text, span.start))
-    };
-    let mut found: Vec<_> = addresses.clone().flat_map(names).collect();
+    let mut found: Vec<_> = addresses.clone().flat_map(|span| names_near(text, span)).collect();
+    let mut labels = Vec::from_iter(addresses.clone().filter_map(|span| name_as_label(text, span.start)));
+    labels.extend(identifiers.iter().filter_map(|hit| name_as_key(text, hit.start)));
+    let is_common = |label: &Range<usize>| has_given_name(&text[label.clone()]);
+    // The other labels of a list of people are names too.
+    let has_people = 2 * labels.iter().filter(|label| is_common(label)).count() >= labels.len();
+    labels.retain(|label| is_common(label) || (has_people && !is_ordinary_phrase(&text[label.clone()])));
+    found.append(&mut labels);
     let entries: Vec<_> = addresses.filter_map(|span| name_of_entry(text, span)).collect();
     let known: AHashSet<_> = found.iter().cloned().collect();
     let others: Vec<_> = entries.iter().filter(|name| !known.contains(name)).cloned().collect();

@@ -69,11 +69,19 @@ pub(super) struct Doubts<'d> {
     in_orders: Vec<Doubt<'d>>,
     /// Whether any is of the kind [`Kind::Document`].
     has_documents: bool,
+    /// The members' names that read as full names, and those of them that have a common given name.
+    named_keys: usize,
+    common_keys: usize,
 }
 
 impl<'d> Doubts<'d> {
     pub(super) fn waiting(&self) -> usize {
         self.waiting.len()
+    }
+
+    pub(super) fn count_key(&mut self, is_common: bool) {
+        self.named_keys += 1;
+        self.common_keys += usize::from(is_common);
     }
 
     pub(super) fn note_address(&mut self, address: &str) {
@@ -248,7 +256,10 @@ impl<'d> Evidence<'d> {
         let is_number = matches!(kind, Kind::Unusual | Kind::Odd) && certainty::is_own_number(&hit, text);
         if kind.is_plausible()
             || is_number
-            || matches!(kind, Kind::Unlisted(_) | Kind::BelowThing(_) | Kind::AmongHidden | Kind::Title)
+            || matches!(
+                kind,
+                Kind::Unlisted(_) | Kind::BelowThing(_) | Kind::AmongHidden | Kind::Title | Kind::Key
+            )
         {
             values.push_str(text);
         }
@@ -308,13 +319,15 @@ impl<'d> Evidence<'d> {
                 self.hits.extend(counts.then_some((doubt.leaf, doubt.hit)));
                 continue;
             }
-            if doubt.kind == Kind::Title {
+            if matches!(doubt.kind, Kind::Title | Kind::Key) {
                 let title = &self.doubts.values[doubt.value.clone()];
                 let is_nameless = shows & (PERSONAL | NAMED | THING) == PERSONAL;
                 if given_names::spells(&self.doubts.address, title)
                     || (is_nameless && given_names::has_given_name(title))
                 {
                     self.accept(&doubt, rule_names::RECORD);
+                } else if doubt.kind == Kind::Key && shows & PERSONAL != 0 {
+                    self.doubts.unsettled.push(doubt);
                 }
                 continue;
             }
@@ -351,6 +364,12 @@ impl<'d> Evidence<'d> {
         for mut doubt in take(&mut self.doubts.unsettled) {
             if doubt.kind.is_remembered() {
                 self.settle_remembered(&doubt);
+                continue;
+            }
+            if doubt.kind == Kind::Key {
+                if 3 * self.doubts.common_keys >= self.doubts.named_keys {
+                    self.accept(&doubt, rule_names::COLUMN);
+                }
                 continue;
             }
             if doubt.kind == Kind::AmongHidden {

@@ -388,6 +388,8 @@ impl<'d> Evidence<'d> {
             return self.doubt(scope, hit, Kind::Title, leaf);
         }
         let value = if leaf.form() == Form::Data { unlisted::without_remark(leaf.text) } else { leaf.text };
+        // An empty heading, or a list's item, says as little as an unknown key.
+        let name = if name.is_empty() && leaf.form() == Form::Data { "unknown" } else { name };
         let Some(mut candidate) = Candidate::of(&self.detector.rules.keys, name, value) else { return };
         // Programs give names to all kinds of things.
         candidate.is_asked_for &= leaf.form() != Form::Literal;

@@ -5,7 +5,7 @@ use std::{borrow::Cow, ops::Range};
 use aesp_fingerprint::{next_part, plain_part};
 use aesp_scan::Budget;
 
-use super::{Index, PERSON, Remembered, Value, unescaped};
+use super::{ANY_CASE_LETTERS, Index, PERSON, Remembered, Value, unescaped};
 use crate::{Error, cell_borders::is_in_border};
 
 /// What a hash costs, besides its bytes.
@@ -71,7 +71,8 @@ fn inflected_stem(word: &str) -> Option<&str> {
         return (letters.len() >= MIN_STEM_BYTES).then_some(letters);
     }
     let stem = word.strip_suffix(['s', '¹', '²', '³'])?;
-    (stem.len() >= MIN_STEM_BYTES && stem.starts_with(char::is_uppercase)).then_some(stem)
+    let least = if stem.starts_with(char::is_uppercase) { MIN_STEM_BYTES } else { ANY_CASE_LETTERS };
+    (stem.len() >= least).then_some(stem)
 }
 
 impl Remembered {

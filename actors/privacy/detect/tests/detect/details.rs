@@ -970,3 +970,8 @@ fn a_town_under_a_longer_key_is_not_sought_in_sentences() {
         "London Calling is an album."
     );
 }
+
+#[test]
+fn a_hidden_name_takes_no_verb_after_a_surname() {
+    assert_eq!(after("full_name: Brown, Will\n")("Ask if Brown will pay."), "Ask if Brown will pay.");
+}

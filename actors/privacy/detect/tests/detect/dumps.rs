@@ -164,3 +164,10 @@ fn a_literal_in_any_function_of_an_insert_has_its_columns_key() {
         "INSERT INTO c (last_name, password) VALUES (CONVERT('«PERSON Trew»' USING utf8), current_setting('app.pw1'));",
     ]);
 }
+
+#[test]
+fn a_literal_in_any_function_of_an_update_has_its_columns_key() {
+    check_texts(&[
+        "UPDATE users SET password = crypt('«PASSWORD hunter22x»', gen_salt('bf')), last_name = COALESCE('«PERSON Trew»', last_name);",
+    ]);
+}

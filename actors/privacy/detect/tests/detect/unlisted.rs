@@ -167,3 +167,30 @@ fn a_full_name_in_lower_case_counts_under_a_role() {
         "{\"customer\": \"not found\", \"email\": \"«EMAIL_ADDRESS dm@example.org»\"}",
     ]);
 }
+
+#[test]
+fn a_column_without_a_heading_is_judged_as_one_with_an_unknown_heading() {
+    check_texts(&[
+        ",dob\n«PERSON John Smith»,«DATE_OF_BIRTH 1980-01-02»\n«PERSON Idris Pellow»,«DATE_OF_BIRTH 1971-05-06»\n",
+        "<table><tr><th></th><th>dob</th></tr><tr><td>«PERSON John Smith»</td><td>«DATE_OF_BIRTH 1980-01-02»</td></tr></table>",
+        "{\"columns\":[\"total\"],\"index\":[\"«PERSON John Smith»\",\"«PERSON Mary Jones»\"],\"data\":[[1],[2]]}",
+        "{\"fonts\":[\"Times New Roman\",\"Arial Black\"]}",
+    ]);
+}
+
+#[test]
+fn the_other_keys_of_a_list_of_people_are_names() {
+    check_texts(&[
+        "{\"«PERSON Idris Pellow»\":\"«PHONE_NUMBER 415-555-0134»\",\"«PERSON Mary Jones»\":\"«PHONE_NUMBER 415-555-0133»\"}",
+        "«PERSON Mary Jones»: «PHONE_NUMBER 415-555-0133»\n«PERSON Idris Pellow»: «PHONE_NUMBER 415-555-0134»\n",
+        "{\"Idris Pellow\":\"«PHONE_NUMBER 415-555-0134»\"}",
+    ]);
+}
+
+#[test]
+fn korean_and_japanese_names_count_under_a_role() {
+    check_texts(&[
+        "고객,担当者,联系人\n«PERSON 김민준»,«PERSON 鈴木花子»,«PERSON 欧阳娜»\n",
+        "担当者,id\n山田商店,1\n",
+    ]);
+}

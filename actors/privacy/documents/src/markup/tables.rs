@@ -309,10 +309,9 @@ impl<'t> Table<'_, 't, '_> {
         for cell in &row.cells {
             let mut above = headings.iter().skip(cell.column).take(cell.columns).flatten();
             let known = above.clone().find(|key| cell.columns > 1 && self.writer.knows(key));
-            if let Some(key) = known.or_else(|| above.next()) {
-                let values = self.values(key.clone(), cell, Form::Data);
-                content::write(self.writer, values);
-            }
+            let key = known.or_else(|| above.next()).cloned().unwrap_or_default();
+            let values = self.values(key, cell, Form::Data);
+            content::write(self.writer, values);
         }
     }
 

@@ -126,7 +126,7 @@ fn tables_have_headings_above() {
         ),
         (
             "<tr><th></th><th>name</th></tr><tr><th>0</th><td>Ada <button>Edit</button></td></tr>",
-            "[{name=Ada}]",
+            "[{=0, name=Ada}]",
         ),
         (
             "<table><tr><th>name<th>more<th>dob<tr><td>Ada<td><table><tr><th>ssn<tr><td>5369</table><td>1815</table>",

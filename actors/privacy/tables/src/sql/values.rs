@@ -138,15 +138,20 @@ fn literal<'t>(lexer: &mut Lexer<'t>, depth: &mut usize) -> Option<Cell<'t>> {
     (!is_operand).then_some(cell)
 }
 
+/// Returns whether the result of a function of SQL is its argument in another form.
+#[must_use]
+pub fn passes_value(function: &str) -> bool {
+    function.starts_with(char::is_alphabetic)
+        && !is_among(&GENERATORS, function)
+        && !strings::is_function(function)
+}
+
 /// Takes the beginning of a call that passes a value on, up to that value. Returns whether one comes next.
 fn open_call(lexer: &mut Lexer<'_>) -> bool {
     let mut ahead = lexer.clone();
     let name = ahead.peek_word();
     ahead.at = name.end();
-    let passes_value = name.text.starts_with(char::is_alphabetic)
-        && !is_among(&GENERATORS, name.text)
-        && !strings::is_function(name.text);
-    if !passes_value || !ahead.take_sign(b'(') {
+    if !passes_value(name.text) || !ahead.take_sign(b'(') {
         return false;
     }
     // MySQL's `CONVERT` has the value first.

@@ -44,7 +44,9 @@ pub(in crate::evidence) enum Kind {
     Aliased,
     /// A value under a key without a type, which counts if its column has hidden values of its form.
     AmongHidden,
-    /// A member's name or a `title`. It counts if the address in its record spells it, or with a common given name in a person's record.
+    /// A member's name. It counts as a title does, or in a person's record if a third of such names have a common given name.
+    Key,
+    /// A `title`. It counts if the address in its record spells it, or with a common given name in a person's record.
     Title,
     /// A word under `pass`, which counts in a login's record.
     Password,
@@ -105,7 +107,7 @@ impl Kind {
     /// Returns whether it is so unlikely to be a finding that it leaves the shape of its record alone.
     pub(super) fn is_remote(self) -> bool {
         self.is_remembered()
-            || matches!(self, Self::Title | Self::BelowThing(_) | Self::LowerCase)
+            || matches!(self, Self::Key | Self::Title | Self::BelowThing(_) | Self::LowerCase)
             || matches!(self, Self::Unlisted(Candidate { is_asked_for: false, is_confirmed: false, .. }))
     }
 
@@ -140,6 +142,7 @@ impl Kind {
             | Self::Number
             | Self::CardDetail
             | Self::AmongHidden
+            | Self::Key
             | Self::Title => false,
         }
     }

@@ -13,6 +13,7 @@ use super::{
     clause::Clause,
     form_fields,
 };
+use crate::code::Language;
 use crate::code::unpacking::Unpacking;
 
 /// Methods that answer a question about a list.
@@ -133,6 +134,13 @@ impl<'t> Reader<'t, '_, '_> {
             return Frame { clause: Clause::of(Some(field)), ..frame };
         }
         match call(callee) {
+            Call::Wraps | Call::Unknown
+                if self.language == Language::Sql
+                    && aesp_tables::passes_value(callee)
+                    && clause.target.is_some() =>
+            {
+                Frame { clause: Clause::of(clause.target), ..frame }
+            }
             Call::Wraps => sole(clause.target),
             Call::Date => {
                 let end = run_end(text.as_bytes(), opener + 1, |byte| {
