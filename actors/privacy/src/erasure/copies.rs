@@ -90,6 +90,7 @@ impl Values {
             }
             self.identifying.insert(identifier);
             let spellings = other_spelling(&token.value).into_iter().chain(phones::national(&token.value));
+            let spellings = spellings.chain(in_other_case(token));
             let others = Vec::from_iter(spellings.filter_map(|spelling| pseudonym(keys, &spelling).ok()));
             self.identifying.extend(&others);
             if token.ownership.link_to(subject) == Link::Certain {
@@ -120,6 +121,16 @@ impl Values {
     pub(super) fn identifiers(&self) -> BTreeSet<PrincipalId> {
         self.owners.difference(&self.other_addresses).chain(&self.identifying).copied().collect()
     }
+}
+
+/// Returns an IBAN in the other letter case, which is another identifier.
+fn in_other_case(token: &OpenToken) -> Option<String> {
+    let value = (token.data_type == "IBAN_CODE").then_some(&token.value)?;
+    Some(if value.contains(char::is_lowercase) {
+        value.to_ascii_uppercase()
+    } else {
+        value.to_ascii_lowercase()
+    })
 }
 
 /// A row with one of the subject's values.

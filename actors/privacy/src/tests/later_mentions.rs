@@ -88,3 +88,10 @@ async fn her_name_beside_an_account_is_erased_and_the_account_is_counted() {
         [Reversible { data_type: "IBAN_CODE".into(), reason: Reason::OtherIdentifier, values: 1 }]
     );
 }
+
+#[tokio::test]
+async fn her_iban_in_lower_case_is_erased_with_her() {
+    let later = "email,iban\nilka@example.org,BE68539007547034\nudo@example.org,NO9386011117947\n\nIBAN be68539007547034";
+    let (left, _) = left_of(later).await;
+    assert_eq!(left, ["NO9386011117947", "udo@example.org"]);
+}

@@ -59,8 +59,18 @@ pub fn is_instruction(value: &str) -> bool {
 /// Returns whether a value names a form's widget or its class: `PasswordInput`, `signup-password-input`.
 pub fn is_widget(value: &str) -> bool {
     let is_name = value.bytes().all(|byte| byte.is_ascii_alphabetic() || byte == b'-');
-    matches!(value, "textarea" | "textbox" | "textfield" | "checkbox" | "dropdown")
-        || (is_name && WIDGETS.iter().any(|ending| value.len() > ending.len() && value.ends_with(ending)))
+    matches!(
+        value,
+        "textarea"
+            | "textbox"
+            | "textfield"
+            | "checkbox"
+            | "dropdown"
+            | "form-control"
+            | "form-select"
+            | "input-lg"
+            | "input-sm"
+    ) || (is_name && WIDGETS.iter().any(|ending| value.len() > ending.len() && value.ends_with(ending)))
 }
 
 /// Returns whether a value shows a form where digits go: `(999) 999-9999`.

@@ -37,6 +37,7 @@ pub mod lists;
 pub mod mailbox;
 pub mod margins;
 pub mod masks;
+pub mod mentions;
 pub mod named_lines;
 pub mod names;
 pub mod nearby_names;

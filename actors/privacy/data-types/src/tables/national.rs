@@ -30,7 +30,7 @@ pub(super) static ROWS: &[Row] = &[
         .weak_fields("lic no|lic num|dl|drivers|license number|license no|license num|license nr|licence number|licence no|licence num|licence nr")
         .examples(&["driver's license «D123-4567-8901»", "driver's license since 2019"]),
     id("UK_NINO", "a UK national insurance number", r"[A-Z]{2} ?\d\d ?\d\d ?\d\d ?[A-D]").alone(0.6, r"[A-CEGHJ-PR-TW-Z][A-CEGHJ-NPR-TW-Z]\d{6}[A-D]")
-        .context("nino|national insurance|ni number|n.i. number|n.i. no").fields("ni|nino|national insurance|ni number|nat ins|natl insurance").examples(&["«AB123456C»", "National Insurance «AB 12 34 56 C»", "DQ123456C"]),
+        .context("nino|national insurance|ni number|n.i. number|n.i. no|n.i.").fields("ni|nino|national insurance|ni number|nat ins|natl insurance").examples(&["«AB123456C»", "National Insurance «AB 12 34 56 C»", "DQ123456C"]),
     id("CA_SIN", "a Canadian social insurance number", r"\d{3}[ -]?\d{3}[ -]?\d{3}").check(checksums::luhn).named("sin|social insurance")
         .examples(&["SIN «130 692 544»", "SIN 130 692 545"]),
     id("AU_TFN", "an Australian tax file number", r"\d{3}[ -]?\d{3}[ -]?\d{3}").check(checksums::au_tfn).named("tfn|tax file")

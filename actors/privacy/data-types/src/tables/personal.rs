@@ -168,6 +168,9 @@ pub(super) static ROWS: &[Row] = &[
     // A British account after its sort code.
     row("US_BANK_NUMBER", "", IDENTIFIER).shape(r"\d\d-\d\d-\d\d[ ,/]{1,3}\d{8}").context("bank|account|sort code")
         .examples(&["Bank: «20-00-00 12345678»", "Sort code / account: «20-00-00 / 12345678»", "built 27-01-02 12345678"]),
+    row("US_BANK_NUMBER", "", IDENTIFIER).at("sort code")
+        .alone(0.9, r"(?i:sort code)[:\s]{1,3}\d\d[- ]?\d\d[- ]?\d\d[,;.\s]{1,4}(?i:account|acc|a/c)[.:#\s]{1,3}(?<v>\d{8})(?<r>)\b")
+        .examples(&["Sort code: 20-00-00\nA/C: «12345678»", "Sort code 20-00-00 Account «12345678»"]),
     // OFX on one line, whose tags don't close.
     row("US_BANK_NUMBER", "", IDENTIFIER).at("<ACCTID>").alone(0.9, r"<ACCTID>(?<v>\d{6,17})<[A-Z](?<r>)")
         .examples(&["<BANKACCTFROM><ACCTID>«884512009»<ACCTTYPE>CHECKING"]),

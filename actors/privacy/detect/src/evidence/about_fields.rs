@@ -90,7 +90,7 @@ impl<'d> Evidence<'d> {
             || is_change(name, leaf.text)
             || (scope.parent.role == Role::Serial && is_measure(key, leaf))
             || (name == "name" && leaf.written.is_some() && names_step(leaf))
-            || (leaf.written.is_some() && is_make_target(name, leaf))
+            || (leaf.written.is_some() && (is_make_target(name, leaf) || is_substituted(leaf)))
             || builds_object(name)
             || key.is_count(leaf.text)
             || captions::is_caption(&self.detector.rules.keys, key, name, leaf.text, leaf.form());
@@ -114,6 +114,15 @@ fn names_step(value: &Leaf<'_>) -> bool {
     let next = rest[..rest.floor_char_boundary(MAX_STEP_BYTES)].lines().nth(1).unwrap_or_default();
     let key = next.strip_prefix("  ").and_then(|line| line.trim_start().split_once(':'));
     key.is_some_and(|(key, _)| STEP_KEYS.contains(&key)) && !given_names::has_given_name(value.text)
+}
+
+/// Returns whether a value is a command with arguments in a shell's backticks.
+fn is_substituted(value: &Leaf<'_>) -> bool {
+    let before = &value.string().text[..value.in_string(0..0).start];
+    let Some((program, arguments)) = value.text.split_once(' ') else { return false };
+    before.ends_with("=`")
+        && program.bytes().all(|byte| byte.is_ascii_lowercase() || byte == b'/')
+        && (arguments.contains(['/', '|', '$']) || arguments.starts_with('-') || arguments.contains(" -"))
 }
 
 /// Returns whether a key begins a rule of a Makefile, whose value is other targets above a recipe.

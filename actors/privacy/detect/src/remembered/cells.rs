@@ -77,7 +77,7 @@ impl Remembered {
             || self.fingerprint(word).is_some_and(|one| self.read().is_person(one.loose))
     }
 
-    /// Reports the names that are remembered only as cells, where they stand beside another hidden name, an initial or a title: `Mark Brown`, `Mr Price`.
+    /// Reports the names that are remembered only as cells, where they stand beside another hidden name, an initial, a title or a verb: `Mark Brown`, `Mr Price`, `ask White`.
     pub(super) fn find_name_pairs(&self, text: &str, found: &mut impl FnMut(Range<usize>, &str)) {
         let is_cell = |word: &str| self.is_name_in_cell(word);
         let is_name = |word: &str| self.is_hidden_name(word);
@@ -95,6 +95,11 @@ impl Remembered {
             // A Chinese or Korean surname is one character, and no space follows it.
             let (surname, given) = written.split_at(written.ceil_char_boundary(1));
             if is_caseless && !given.is_empty() && is_cell(surname) && is_name(given) {
+                found(word.clone(), PERSON);
+            }
+            if aesp_values::mentions::is_person(&text[..word.start], written, &text[word.end..])
+                && is_cell(written)
+            {
                 found(word.clone(), PERSON);
             }
             let gap = &text[previous.end..word.start];

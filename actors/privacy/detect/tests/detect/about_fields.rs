@@ -195,3 +195,12 @@ fn a_few_words_under_pass_are_a_password_beside_a_login() {
         "{\"test\":\"x\",\"pass\":\"all checks ok\"}",
     ]);
 }
+
+#[test]
+fn a_command_in_backticks_is_no_password() {
+    check_texts(&[
+        "#!/bin/sh\nDB_PASSWORD=`openssl rand -hex 16`\n",
+        "DB_PASSWORD=`«PASSWORD Tig3r991x»`\n",
+        "Last name: «PERSON Adeyemi»\nN.I. «UK_NINO AB 12 34 56 C»",
+    ]);
+}

@@ -975,3 +975,15 @@ fn a_town_under_a_longer_key_is_not_sought_in_sentences() {
 fn a_hidden_name_takes_no_verb_after_a_surname() {
     assert_eq!(after("full_name: Brown, Will\n")("Ask if Brown will pay."), "Ask if Brown will pay.");
 }
+
+#[test]
+fn a_hidden_everyday_name_is_found_beside_a_verb_of_people() {
+    let later = after("first_name,last_name\nMark,Brown\nJune,White\nAnn,O'Rourke\n");
+    assert_eq!(
+        later("Brown called. Ask White. Spoke to Mark today."),
+        "[PERSON] called. Ask [PERSON]. Spoke to [PERSON] today."
+    );
+    assert_eq!(later("Mrs O Rourke"), "Mrs [PERSON]");
+    let other = "Brown rice and a White paper. In June paid orders rose.";
+    assert_eq!(later(other), other);
+}
