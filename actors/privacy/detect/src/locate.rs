@@ -98,6 +98,8 @@ pub(crate) struct Locate<'d> {
     known: &'d Known,
     /// Whether any value is known, remembered or repeated.
     has_sought_values: bool,
+    /// Whether one of them may be a number.
+    has_sought_digits: bool,
     leaves: usize,
     counted: Counted,
     scratch: Vec<Hit<'d>>,
@@ -122,6 +124,8 @@ impl<'d> Locate<'d> {
             base,
             known,
             has_sought_values: has_certain_values || !known.lexicon.is_empty() || detector.remembers(),
+            has_sought_digits: detector.remembers()
+                || evidence.hits.iter().any(|(_, hit)| hit.data_type.name != "PERSON"),
             leaves: 0,
             counted: Counted::default(),
             scratch: Vec::new(),
@@ -358,7 +362,7 @@ impl Visitor for Locate<'_> {
     fn passes(&mut self, (): &mut (), name: &str, value: Scalar<'_>) -> bool {
         let (leaves, is_searched) = match value {
             Scalar::Null | Scalar::Boolean => (1, false),
-            Scalar::Number => (2, self.has_sought_values),
+            Scalar::Number => (2, self.has_sought_digits),
             Scalar::String(text) => {
                 (2, self.has_sought_values || text.trim_ascii_start().starts_with(['[', '{']))
             }

@@ -70,8 +70,8 @@ struct Index {
     type_names: Vec<String>,
     sketches: Option<Sketches>,
     least_letters: usize,
-    /// Whether a document has a name with an everyday word.
-    has_cells: bool,
+    /// Those of the everyday words in a document's names.
+    cell_sketches: Option<Sketches>,
 }
 
 impl Index {
@@ -230,8 +230,9 @@ impl Remembered {
             index = self.read();
         }
         if index.type_names.iter().any(|name| name == PERSON) {
-            // A document's own values have sketches, and seldom cells.
-            if index.sketches.is_none() || index.has_cells {
+            // A document's own values have sketches, and few of its texts have one of its cells.
+            let has_cell = |cells: &Sketches| cells.skip(text.as_bytes(), 0) < text.len();
+            if index.sketches.is_none() || index.cell_sketches.as_ref().is_some_and(has_cell) {
                 drop(index);
                 self.find_name_pairs(text, &mut found);
                 for name in honorifics::names_before(text, |name| self.is_name_in_cell(name)) {

@@ -228,7 +228,7 @@ impl<'a> Reader<'a> {
         false
     }
 
-    /// Reads a member that is well-formed, and has no escapes and no container.
+    /// Reads a member that is well-formed, and has no escapes and no container but an empty one.
     #[inline(always)]
     fn scalar_member(&mut self) -> Option<(&'a str, Scalar<'a>)> {
         let name = self.plain_string()?;
@@ -240,6 +240,7 @@ impl<'a> Reader<'a> {
         }
         let (value, length) = match self.rest() {
             [b'n', b'u', b'l', b'l', ..] => (Scalar::Null, "null".len()),
+            [b'[', b']', ..] | [b'{', b'}', ..] => (Scalar::Null, "[]".len()),
             [b't', b'r', b'u', b'e', ..] => (Scalar::Boolean, "true".len()),
             [b'f', b'a', b'l', b's', b'e', ..] => (Scalar::Boolean, "false".len()),
             rest @ [b'-' | b'0'..=b'9', ..] => (Scalar::Number, number_length(rest)?),

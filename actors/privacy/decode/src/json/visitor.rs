@@ -27,7 +27,7 @@ pub enum Shape {
 /// A value that is no container.
 #[derive(Clone, Copy)]
 pub enum Scalar<'a> {
-    /// `null`.
+    /// `null`, `[]` or `{}`.
     Null,
     /// `true` or `false`.
     Boolean,

@@ -35,7 +35,7 @@ impl Remembered {
             if data_type.name == PERSON {
                 for word in parts::of(hidden).filter(|word| !spellings.iter().any(|sought| sought == word)) {
                     index.add_own(word, &cells::marked(word), PERSON);
-                    index.has_cells = true;
+                    index.cell_sketches.get_or_insert_with(Sketches::new).add(word, false);
                 }
             }
         }

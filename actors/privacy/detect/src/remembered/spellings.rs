@@ -1,7 +1,9 @@
 //! The other ways in which a text may write a hidden value. A document's own values and a session's get the same.
 
 use aesp_decode::charset::misread;
-use aesp_values::{dates::Date, declensions, everyday::is_distinctive, names, passwords, phones, postal};
+use aesp_values::{
+    dates::Date, declensions, everyday::is_distinctive, names, passwords, phones, plausible, postal,
+};
 
 use super::{
     ANY_CASE_LETTERS, DATE_OF_BIRTH, PERSON,
@@ -17,6 +19,11 @@ const MIN_DIGITS: usize = 6;
 pub(super) fn of(hidden: Hidden<'_>) -> Vec<String> {
     let Hidden { data_type, value, .. } = hidden;
     let mut spellings = vec![value.to_owned()];
+    let is_login = || value.bytes().all(|byte| byte.is_ascii_lowercase());
+    let is_postcode = || data_type.name == "LOCATION" && plausible::is_digits(value);
+    if is_login() || is_postcode() {
+        return spellings;
+    }
     // As a file in Windows-1252 has it when it is read as UTF-8.
     spellings.extend(value.contains(is_latin_1).then(|| value.replace(is_latin_1, "\u{fffd}")));
     spellings.extend(postal::other_postcode(value));
