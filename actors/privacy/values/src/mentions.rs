@@ -13,7 +13,7 @@ const LEADS: [&str; 16] = [
 const VERBS: [&str; 13] =
     ["called", "said", "says", "asked", "wrote", "paid", "rang", "phoned", "replied", "emailed", "complained", "cancelled", "wants"];
 
-/// Returns whether a capitalised word between two texts is somebody who does or is told something.
+/// Returns whether a capitalised word between two texts is the subject or the object of such a verb.
 pub fn is_person(before: &str, word: &str, after: &str) -> bool {
     let ends_with = |lead: &str| {
         let start = before.len().saturating_sub(lead.len() + " ".len());

@@ -153,7 +153,10 @@ impl<'d> Evidence<'d> {
 
     /// Leaves it to the record whether a key's hit is a figure. Returns whether there was one.
     fn doubt_count(&mut self, scope: &mut Scope<'d>, key: Key<'d>, leaf: &Leaf<'_>) -> bool {
-        let Some(rule) = key.rules.first().filter(|_| leaf.form() == Form::Data) else { return false };
+        if leaf.form() != Form::Data {
+            return false;
+        }
+        let Some(rule) = key.rules.first() else { return false };
         let has_hit = self.scratch.pop_if(|hit| hit.rule == rule_names::KEY).is_some();
         if has_hit {
             self.unusual(scope, key, rule, leaf);

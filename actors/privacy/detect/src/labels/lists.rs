@@ -160,8 +160,10 @@ impl<'d> Items<'d> {
 
     /// Returns its first item, if that is a word and the second is a container.
     pub(super) fn name_before_parameters(&self) -> Option<&str> {
-        let first = self.labels.first().filter(|_| self.has_container && self.second.is_none())?;
-        Some(&first.text)
+        if !self.has_container || self.second.is_some() {
+            return None;
+        }
+        Some(&self.labels.first()?.text)
     }
 
     fn two_cells(&self) -> [String; 2] {

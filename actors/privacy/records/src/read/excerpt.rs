@@ -41,23 +41,17 @@ impl Excerpt {
 
     /// Copies parts of a text, each as a line.
     pub(super) fn of_lines(original: &str, spans: &[Range<usize>]) -> Self {
-        let mut text = String::new();
-        let mut lines = Vec::new();
-        for span in spans {
-            lines.push(Line { in_excerpt: text.len(), in_original: span.start, follows_gap: true });
-            text.push_str(&original[span.clone()]);
-            text.push('\n');
-        }
-        Self { text, lines }
+        Self::of_pieces(original, spans, "\n")
     }
 
-    /// Copies parts of a text, with nothing between them.
-    pub(super) fn of_pieces(original: &str, spans: &[Range<usize>]) -> Self {
+    /// Copies parts of a text, each with an ending.
+    pub(super) fn of_pieces(original: &str, spans: &[Range<usize>], ending: &str) -> Self {
         let mut text = String::new();
         let mut lines = Vec::new();
         for span in spans {
             lines.push(Line { in_excerpt: text.len(), in_original: span.start, follows_gap: true });
             text.push_str(&original[span.clone()]);
+            text.push_str(ending);
         }
         Self { text, lines }
     }

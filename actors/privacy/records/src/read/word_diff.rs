@@ -20,7 +20,7 @@ pub(super) fn read<'t>(input: Input<'t, '_>, records: &mut Records<'t>) {
         return;
     }
     for kept in [REMOVED, ADDED] {
-        let excerpt = Excerpt::of_pieces(input.text, &side(input.text, kept));
+        let excerpt = Excerpt::of_pieces(input.text, &side(input.text, kept), "");
         let mut inner = Records::default();
         read_text(Input { text: excerpt.text(), ..input }, Some(Syntax::Data), 1, &mut inner);
         excerpt.copy(&inner, records);

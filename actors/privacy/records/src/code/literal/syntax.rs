@@ -192,7 +192,10 @@ pub(super) fn names_block(text: &str, bracket: &Bracket) -> bool {
 
 /// Returns the block whose name and a space end a range.
 pub(super) fn block_before(text: &str, range: Range<usize>) -> Option<Bracket> {
-    let before = text[range.clone()].strip_suffix(' ').filter(|_| text[range.end..].starts_with('{'))?;
+    if !text[range.end..].starts_with('{') {
+        return None;
+    }
+    let before = text[range.clone()].strip_suffix(' ')?;
     let name = before.bytes().rev().take_while(|byte| is_word_byte(*byte)).count();
     bracket(text.as_bytes(), range.start + before.len() - name).filter(|block| names_block(text, block))
 }
