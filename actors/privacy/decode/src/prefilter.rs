@@ -85,6 +85,13 @@ pub fn may_identify(rest: &[u8], word: usize) -> bool {
     }
 }
 
+/// Returns whether a word begins with three letters and has a small one that is no hexadecimal digit: `avatars0`, `MDQ6VXNl`. No pattern matches it.
+#[inline]
+pub fn is_lettered(word: &[u8]) -> bool {
+    word.first_chunk::<3>().is_some_and(|first| first.iter().all(u8::is_ascii_alphabetic))
+        && word.iter().any(|byte| matches!(byte, b'g'..=b'z'))
+}
+
 /// Returns whether a word is as long as a commit's hash, or a number too short for a card. No pattern matches these common words.
 #[inline]
 pub fn is_id_or_commit(word: &[u8], following: Option<&u8>) -> bool {

@@ -229,9 +229,10 @@ impl Remembered {
             self.find_numbers(text, &mut found);
             index = self.read();
         }
+        let mut at = index.sketches.as_ref().map_or(0, |sketches| sketches.skip(text.as_bytes(), 0));
         if index.type_names.iter().any(|name| name == PERSON) {
             // A document's own values have sketches, and few of its texts have one of its cells.
-            let has_cell = |cells: &Sketches| cells.skip(text.as_bytes(), 0) < text.len();
+            let has_cell = |cells: &Sketches| cells.skip(text.as_bytes(), at) < text.len();
             if index.sketches.is_none() || index.cell_sketches.as_ref().is_some_and(has_cell) {
                 drop(index);
                 self.find_name_pairs(text, &mut found);
@@ -254,7 +255,6 @@ impl Remembered {
                 index = self.read();
             }
         }
-        let mut at = 0;
         loop {
             let until = at + LOCKED_BYTES;
             while at < until {

@@ -14,7 +14,7 @@ use aesp_decode::{
     decorations,
     folding::Folded,
     line_folds::indented_breaks,
-    prefilter::{is_id_or_commit, is_timestamp, may_have_literal, may_identify, next_sign},
+    prefilter::{is_id_or_commit, is_lettered, is_timestamp, may_have_literal, may_identify, next_sign},
     words::{
         begins_word, is_alphanumeric, is_letter_at, run_end, run_start, stands_apart, without_zero_fraction,
     },
@@ -212,7 +212,8 @@ impl<'d, 't> Scan<'d, 't> {
             return next;
         }
         let signs = run_start(bytes, start, 2, |byte| matches!(byte, b'+' | b'('));
-        if signs == start && is_id_or_commit(&bytes[start..next], bytes.get(next)) {
+        let word = &bytes[start..next];
+        if is_lettered(word) || (signs == start && is_id_or_commit(word, bytes.get(next))) {
             return next;
         }
         for start in signs..=start {

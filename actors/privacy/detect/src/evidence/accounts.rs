@@ -1,6 +1,6 @@
 //! Keeps an account's name from spreading as a person's. A commit's `author.name` is often the login, which every URL around it has too.
 
-use std::{collections::BTreeSet, mem::take};
+use std::mem::take;
 
 use aesp_scan::{Hit, rule_names};
 
@@ -9,7 +9,7 @@ use super::{Evidence, names::HASHER};
 #[derive(Default)]
 pub(super) struct Accounts {
     /// The hashes of the document's logins.
-    logins: BTreeSet<u64>,
+    logins: Vec<u64>,
     /// The names that may be logins, with the indices of their hits.
     names: Vec<(usize, String)>,
 }
@@ -18,7 +18,7 @@ impl Accounts {
     #[inline]
     pub(super) fn note_login(&mut self, name: &str, value: &str) {
         if Self::is_login(name) {
-            self.logins.insert(HASHER.hash_one(value));
+            self.logins.push(HASHER.hash_one(value));
         }
     }
 
@@ -41,8 +41,12 @@ impl Accounts {
 impl Evidence<'_> {
     /// Call it before the hits are sorted.
     pub(super) fn settle_accounts(&mut self) {
+        if self.accounts.names.is_empty() {
+            return;
+        }
+        self.accounts.logins.sort_unstable();
         for (index, name) in take(&mut self.accounts.names) {
-            if self.accounts.logins.contains(&HASHER.hash_one(name.as_str())) {
+            if self.accounts.logins.binary_search(&HASHER.hash_one(name.as_str())).is_ok() {
                 self.hits[index].1.is_certain = false;
             } else {
                 self.repeat(self.hits[index].1, &name);

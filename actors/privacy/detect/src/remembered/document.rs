@@ -36,6 +36,7 @@ impl Remembered {
                 for word in parts::of(hidden).filter(|word| !spellings.iter().any(|sought| sought == word)) {
                     index.add_own(word, &cells::marked(word), PERSON);
                     index.cell_sketches.get_or_insert_with(Sketches::new).add(word, false);
+                    sketches.add(word, false);
                 }
             }
         }
