@@ -36,8 +36,10 @@ pub fn bare(value: &str) -> Option<Bare> {
     for _ in 0..MAX_WRAPPERS {
         let Some(next) = without_line(inside)
             .or_else(|| unwrapped(inside))
+            .or_else(|| after_number(inside))
             .or_else(|| before_remark(inside))
             .or_else(|| unmarked(inside))
+            .or_else(|| without_number(inside))
         else {
             break;
         };
@@ -88,6 +90,19 @@ fn unmarked(value: &str) -> Option<&str> {
         .or(value.strip_suffix('*'))
         .or(value.strip_suffix("&nbsp"))
         .filter(|rest| rest.starts_with(char::is_uppercase) && !rest.contains('*'))
+}
+
+/// Removes the number that a ledger has before a name: `4411 - Ann Trew`.
+fn after_number(value: &str) -> Option<&str> {
+    let name = value.trim_start_matches(|sign: char| sign.is_ascii_digit()).strip_prefix(" - ")?;
+    (name.starts_with(char::is_uppercase) && name.contains(' ')).then_some(name)
+}
+
+/// Removes the number that a ledger has after a name: `Ann Trew #4411`.
+fn without_number(value: &str) -> Option<&str> {
+    let is_number = |text: &str| text.len() > 1 && text.bytes().all(|byte| byte.is_ascii_digit());
+    let before = value.rsplit_once(" #").filter(|(_, number)| is_number(number)).map(|(name, _)| name);
+    before.filter(|name| name.starts_with(char::is_uppercase) && name.contains(' '))
 }
 
 /// Returns the text of a link of Markdown, Jira or Slack.

@@ -5,7 +5,7 @@ use std::cell::OnceCell;
 use aesp_decode::words::{run_end, run_start};
 use aesp_records::is_program;
 use aesp_scan::{Hit, rule_names};
-use aesp_values::{artifacts, file_names};
+use aesp_values::{artifacts, everyday, file_names};
 use ahash::AHashSet;
 
 /// How far an identifier reaches from a hit.
@@ -14,20 +14,22 @@ const REACH: usize = 64;
 const CODE_BYTES: usize = 256;
 
 /// The identifiers of one text, as far as hits have met them.
-pub(crate) struct Identifiers<'t> {
+pub(crate) struct Identifiers<'t, 'd> {
     text: &'t str,
     is_program: OnceCell<bool>,
     /// Their words that aren't spelled as names are.
     words: Option<AHashSet<&'t str>>,
+    /// The hits that are one word of an identifier.
+    parts: Vec<Hit<'d>>,
 }
 
-impl<'t> Identifiers<'t> {
+impl<'t, 'd> Identifiers<'t, 'd> {
     pub(crate) fn new(text: &'t str) -> Self {
-        Self { text, is_program: OnceCell::new(), words: None }
+        Self { text, is_program: OnceCell::new(), words: None, parts: Vec::new() }
     }
 
     /// Returns whether a hit is one word of an identifier. In strings and comments, only a constant such as `LONG_MAX` is one.
-    pub(crate) fn have(&mut self, hit: &Hit<'_>) -> bool {
+    pub(crate) fn have(&mut self, hit: &Hit<'d>) -> bool {
         let word = &self.text[hit.start..hit.end];
         if hit.data_type.is_secret() || !word.bytes().all(|byte| byte.is_ascii_alphabetic()) {
             return false;
@@ -48,7 +50,21 @@ impl<'t> Identifiers<'t> {
         if is_code && has_one_case {
             self.words.get_or_insert_default().insert(word);
         }
+        if is_code && hit.data_type.name == "PERSON" {
+            self.parts.push(*hit);
+        }
         is_code
+    }
+
+    /// Returns the hits that spell a full name in an identifier: `test_refund_for_ann_trewin`.
+    pub(crate) fn full_names(mut self) -> Vec<Hit<'d>> {
+        self.parts.sort_by_key(|hit| hit.start);
+        self.parts.dedup_by_key(|hit| hit.start);
+        let is_full_name = |pair: &&[Hit<'d>]| {
+            matches!(self.text.get(pair[0].end..pair[1].start), Some("" | "_"))
+                && pair.iter().any(|hit| everyday::is_distinctive(&self.text[hit.start..hit.end]))
+        };
+        self.parts.windows(2).filter(is_full_name).flatten().copied().collect()
     }
 
     /// Removes the hits from `first` on that mention an identifier, as the comment on a `handler` does.

@@ -329,6 +329,7 @@ impl<'d> Locate<'d> {
             )?;
         }
         identifiers.drop_mentions(&mut self.scratch, first);
+        self.scratch.extend(identifiers.full_names());
         Ok(())
     }
 }

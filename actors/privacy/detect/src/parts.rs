@@ -35,6 +35,8 @@ pub(crate) struct Part {
     pub(crate) is_cell: bool,
     /// Whether it is one of several people's records that have a key each: `buyer`, `seller`.
     pub(crate) is_party: bool,
+    /// Whether it is outermost in a text.
+    pub(crate) is_of_text: bool,
 }
 
 impl Part {
@@ -48,6 +50,7 @@ impl Part {
             is_column: false,
             is_cell: false,
             is_party: false,
+            is_of_text: true,
         }
     }
 
@@ -139,6 +142,8 @@ struct Node<'f> {
     /// In it and below it.
     findings: usize,
     children: usize,
+    /// How many of its children are items.
+    items: usize,
     /// How many of its children are columns, and their findings.
     columns: usize,
     in_columns: usize,
@@ -208,6 +213,7 @@ impl<'f> Tree<'f> {
             parent,
             findings: 0,
             children: 0,
+            items: 0,
             columns: 0,
             in_columns: 0,
             person,
@@ -271,7 +277,11 @@ impl<'f> Tree<'f> {
     }
 
     fn is_sole(&self, node: &Node<'_>, outer: Belonging) -> bool {
-        !outer.is_among_others && (!self.is_item(node) || node.findings == self.nodes[node.parent].findings)
+        let parent = &self.nodes[node.parent];
+        // The only person in the strings of a record or a row: `"email": "Ann Trew <ann@example.org>"`.
+        let is_in_record = node.parent != ROOT && (parent.part.is_record || parent.part.position.is_some());
+        let is_only_one = is_in_record && node.part.is_of_text && parent.items == 1;
+        !outer.is_among_others && (!self.is_item(node) || node.findings == parent.findings || is_only_one)
     }
 
     /// Adds what each node has to its parent.
@@ -288,10 +298,12 @@ impl<'f> Tree<'f> {
                 Relation::Detail => true,
                 _ => !self.is_item(node),
             };
+            let is_item = self.is_item(node);
             let Node { parent, findings, person, part: Part { is_column, .. }, .. } = *node;
             let parent = &mut self.nodes[parent];
             parent.findings += findings;
             parent.children += 1;
+            parent.items += usize::from(is_item);
             parent.columns += usize::from(is_column);
             parent.in_columns += if is_column { findings } else { 0 };
             if is_own {

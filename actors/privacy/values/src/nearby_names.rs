@@ -113,13 +113,18 @@ fn is_age(word: &str) -> bool {
     word.trim_end_matches(['F', 'M']).parse::<u8>().is_ok()
 }
 
-/// Returns the words with a name's form that begin an entry of a list, and that an address follows in their line or the next.
+/// Returns the words with a name's form that begin an entry of a list, and that an address follows in their line or the next, or that link to it.
 pub fn name_of_entry(text: &str, address: Range<usize>) -> Option<Range<usize>> {
     Mailbox::of(&text[address.clone()]).filter(|mailbox| !mailbox.is_role())?;
     let near = text.ceil_char_boundary(address.start.saturating_sub(MAX_DISTANCE_BYTES));
     let mut lines = text[near..address.start].rsplit('\n');
     let own = margins::content(lines.next()?, true);
-    let line = if own.is_empty() {
+    let line = if let Some(linked) = own.strip_suffix("](mailto:") {
+        linked.rsplit_once('[')?.1
+    } else if own.ends_with("=\"mailto:") {
+        let after = &text[address.end..text.floor_char_boundary(address.end + MAX_DISTANCE_BYTES)];
+        after.split_once('>')?.1.split_once("</a>")?.0
+    } else if own.is_empty() {
         let above = lines.next()?;
         // A job stands below a name.
         let is_first = lines.next().is_none_or(|line| !line.contains(char::is_alphanumeric));

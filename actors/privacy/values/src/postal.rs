@@ -12,7 +12,7 @@ use regex::bytes::Regex;
 pub use self::{
     addressees::addressee,
     blocks::{AddressedBlock, addressed_blocks, addressed_blocks_in_html, block_below},
-    spellings::{with_attached_number, with_detached_letter, with_other_direction, with_other_ending},
+    spellings::{with_detached_letter, with_other_direction, with_other_ending, with_other_joints},
 };
 use crate::{patterns::ascii, plausible};
 
@@ -113,7 +113,7 @@ pub fn ends_with_distinct_postcode(value: &str) -> bool {
 
 /// Returns whether all of a value is an address that has a street.
 pub fn is_address(value: &str) -> bool {
-    if value.len() > MAX_BYTES || !value.contains(' ') || !plausible::has_digit(value) {
+    if value.len() > MAX_BYTES || !plausible::has_digit(value) || !value.contains(' ') {
         return false;
     }
     let parts = value.split([',', '\n']).map(str::trim_ascii);

@@ -181,7 +181,7 @@ pub(super) fn quoted_printable(text: &[u8], at: usize) -> Option<Fold> {
     let is_likely = match fold.plain? {
         '@' => after.first().is_some_and(u8::is_ascii_alphabetic),
         '+' => after.first().is_some_and(u8::is_ascii_digit),
-        '\t' | ' ' | '(' | ')' | ',' | '-' | '.' | ':' | '=' | '_' => has_neighbour(text, at),
+        '\t' | ' ' | '\'' | '(' | ')' | ',' | '-' | '.' | ':' | '=' | '_' => has_neighbour(text, at),
         plain => !plain.is_ascii(),
     };
     is_likely.then_some(fold)
@@ -216,10 +216,13 @@ pub(super) fn quoted_utf8(text: &[u8]) -> Option<Fold> {
     utf8(text, quoted_byte)
 }
 
-/// Returns whether only a word lies between an escape and the next or the one before.
+/// Returns whether only a word lies between an escape and the next, the one before, or the start of a header's encoded word.
 fn has_neighbour(text: &[u8], at: usize) -> bool {
-    let is_in_word = |byte: u8| byte.is_ascii_alphanumeric() || b"()+-.:@".contains(&byte);
+    let is_in_word = |byte: u8| byte.is_ascii_alphanumeric() || b"()+-.:@_".contains(&byte);
     let next = run_end(&text[..text.len().min(at + NEIGHBOUR_BYTES)], at + 3, is_in_word);
     let start = run_start(text, at, NEIGHBOUR_BYTES, is_in_word);
-    quoted_byte(&text[next..]).is_some() || (start > 0 && quoted_byte(&text[start - 1..]).is_some())
+    let is_in_encoded_word = matches!(text[..start], [.., b'?', b'Q' | b'q', b'?']);
+    is_in_encoded_word
+        || quoted_byte(&text[next..]).is_some()
+        || (start > 0 && quoted_byte(&text[start - 1..]).is_some())
 }

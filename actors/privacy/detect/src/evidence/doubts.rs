@@ -5,7 +5,7 @@ mod kind;
 
 use std::{collections::BTreeMap, mem::take, ops::Range, sync::Arc};
 
-use aesp_data_types::keys::Stem;
+use aesp_data_types::keys::{Role, Stem};
 use aesp_data_types::member_names::Uses;
 use aesp_decode::json::Leaf;
 use aesp_records::Form;
@@ -111,6 +111,17 @@ impl<'d> Doubts<'d> {
     fn has_hidden_cells(&self, record: &Scope<'d>) -> bool {
         let doubts = self.waiting.iter().skip(record.first_doubt);
         doubts.filter(|doubt| doubt.kind.is_remembered()).nth(1).is_some()
+    }
+
+    /// Returns whether a record may be the address of the record around it: `"home": {"line1": "Rose Cottage", "town": "Truro"}`.
+    #[inline]
+    fn is_outer_address(&self, record: &Scope<'d>) -> bool {
+        let least = if record.key.role == Role::Filler { 1 } else { 2 };
+        let places = self.waiting.iter().skip(record.first_doubt).filter(|doubt| doubt.kind == Kind::Place);
+        record.is_member()
+            && !record.is_place
+            && record.shows & (PERSONAL | ADDRESS | THING | PAIR | OF_OBJECT | OF_PLACE) == 0
+            && places.take(least).count() == least
     }
 
     /// Returns whether a value is a name or a town in a row that would be a person's, if its `email` weren't null.
@@ -292,13 +303,16 @@ impl<'d> Evidence<'d> {
             record.holds_names && record.shows & (PERSONAL | THING | PAIR | OF_OBJECT | HOLDS_NAMES) == 0;
         let is_insurance = record.key.stem == Some(Stem::Insurance);
         let shows = self.doubts.shown_by(record);
+        let is_address = self.doubts.is_outer_address(record);
         let is_hidden_row = self.doubts.has_hidden_cells(record);
         let mut first = record.first_doubt;
         while self.doubts.waiting.len() > first
             && let Some(mut doubt) = self.doubts.waiting.pop()
         {
             let is_policy = is_insurance && matches!(doubt.kind, Kind::Document(_));
-            if is_policy || (defers && doubt.kind == Kind::FullName) {
+            let is_deferred =
+                (defers && doubt.kind == Kind::FullName) || (is_address && doubt.kind == Kind::Place);
+            if is_policy || is_deferred {
                 self.doubts.waiting.push(doubt);
                 let last = self.doubts.waiting.len() - 1;
                 self.doubts.waiting.swap(first, last);

@@ -221,6 +221,11 @@ impl<'d> Scope<'d> {
         Self { key, parent, column: HASHER.hash_one(start), first_doubt, is_text: true, ..Self::default() }
     }
 
+    /// Returns whether it is a record's member, and neither an entry nor a whole document.
+    pub(super) fn is_member(&self) -> bool {
+        self.has_plain_name && self.source == Source::Name && self.position.is_none()
+    }
+
     pub(super) fn is_pair_value(&self) -> bool {
         self.source == Source::Pair
     }

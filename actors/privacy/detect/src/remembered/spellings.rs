@@ -79,7 +79,7 @@ fn add_addresses(address: &str, spellings: &mut Vec<String>) {
             others.extend(postal::with_other_ending(&directed));
             others.push(directed);
         }
-        others.extend(postal::with_attached_number(spelling));
+        others.extend(postal::with_other_joints(spelling).into_iter().flatten());
         others.extend(postal::with_detached_letter(spelling));
     }
     spellings.append(&mut others);

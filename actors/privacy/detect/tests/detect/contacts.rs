@@ -76,3 +76,11 @@ fn a_slash_separates_two_phone_numbers_but_not_an_area_code() {
         "phone: «PHONE_NUMBER 020 7946 0001»\n\nor «PHONE_NUMBER 020 7946 0001»x12\n",
     ]);
 }
+
+#[test]
+fn an_address_under_any_key_is_that_of_the_person_around_it() {
+    check_texts(&[
+        "email: «EMAIL_ADDRESS a@x.de»\nhome:\n  town: «LOCATION Truro»\ncurrent:\n  line1: «LOCATION Rose Cottage»\n  town: «LOCATION Bath»\nweather:\n  city: Leeds\noffice:\n  line1: Tower Two\n  city: York\n",
+        "team: Rovers\nhome:\n  town: Truro\n",
+    ]);
+}

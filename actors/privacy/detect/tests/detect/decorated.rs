@@ -94,3 +94,8 @@ fn names_in_tickets_are_found() {
         "### Address\n\nThe address to listen on.\n",
     ]);
 }
+
+#[test]
+fn a_ledgers_number_is_no_part_of_a_name() {
+    check_texts(&["customer,total\n«PERSON Ann Trewin» #4411,3\n4412 - «PERSON Bob Quist»,4\n"]);
+}

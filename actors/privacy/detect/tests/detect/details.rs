@@ -987,3 +987,14 @@ fn a_hidden_everyday_name_is_found_beside_a_verb_of_people() {
     let other = "Brown rice and a White paper. In June paid orders rose.";
     assert_eq!(later(other), other);
 }
+
+#[test]
+fn a_hidden_full_name_is_found_in_an_identifier_and_in_an_encoded_word() {
+    let later = after("first_name,last_name,street\nMarit,Oldenkamp,Lindenallee 45\nAnn,O'Driscoll,\n");
+    assert_eq!(
+        later("import os\n\ndef test_for_marit_oldenkamp():\n    return refund(oldenkamp)\n"),
+        "import os\n\ndef test_for_[PERSON]_[PERSON]():\n    return refund(oldenkamp)\n"
+    );
+    assert_eq!(later("=?UTF-8?Q?Re_O=27Driscoll?="), "=?UTF-8?Q?Re_[PERSON]?=");
+    assert_eq!(later("Sent to Lindenallee Nr. 45"), "Sent to [LOCATION]");
+}

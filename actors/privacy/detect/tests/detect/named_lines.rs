@@ -75,3 +75,11 @@ fn a_signature_may_have_its_street_and_town_in_one_line() {
         "Cordialement,\n«PERSON Soizic Kerbrat»\n«LOCATION 12 rue de Siam - 29200 Brest»\n",
     ]);
 }
+
+#[test]
+fn links_to_addresses_are_a_list_of_people() {
+    check_texts(&[
+        "- [«PERSON Wendeline Quast»](mailto:«EMAIL_ADDRESS w1@post.de»)\n- [«PERSON Sarah Jones»](mailto:«EMAIL_ADDRESS w2@post.de»)\n",
+        "<li><a href=\"mailto:«EMAIL_ADDRESS w1@post.de»\">«PERSON Wendeline Quast»</a></li><li><a href=\"mailto:«EMAIL_ADDRESS w2@post.de»\">«PERSON Sarah Jones»</a></li><li><a href=\"mailto:«EMAIL_ADDRESS w3@post.de»\">Send Feedback</a></li>",
+    ]);
+}

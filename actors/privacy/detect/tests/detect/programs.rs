@@ -412,3 +412,8 @@ fn a_password_may_be_a_propertys_body_stand_first_in_a_comparison_or_have_a_back
         "const check = password => \"Xk9w2pLq7\";",
     ]);
 }
+
+#[test]
+fn an_account_in_a_playbook_is_no_person() {
+    check_texts(&["- name: Create user\n  ansible.builtin.user:\n    name: postgres\n    state: present\n"]);
+}

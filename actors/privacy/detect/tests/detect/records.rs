@@ -295,3 +295,20 @@ fn each_person_in_one_line_has_a_record_of_her_own() {
         assert_ne!(name.record, other_name.record, "{text}");
     }
 }
+
+#[test]
+fn the_only_person_in_a_records_strings_is_its_own() {
+    let cases = [
+        (
+            r#"[{"email":"Ann Trew <a@x.org>","dob":"1980-02-03"},{"email":"Bob Hale <b@x.org>","dob":"1970-04-05"}]"#,
+            "aaabbb",
+        ),
+        (
+            r#"{"columns":["from","dob"],"rows":[["Ann Trew <a@x.org>","1980-02-03"],["Bob Hale <b@x.org>","1970-04-05"]]}"#,
+            "aaabbb",
+        ),
+        (r#"[{"dob":"1980-02-03","from":"Ann Trew <a@x.org>","to":"Bob Hale <b@x.org>"}]"#, "abbcc"),
+        (r#"[{"email":"c@x.org","note":"Ann Trew <a@x.org>"}]"#, "abb"),
+    ];
+    check(&cases, str::to_owned);
+}

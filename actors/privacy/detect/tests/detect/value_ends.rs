@@ -77,3 +77,11 @@ fn an_environment_variables_password_may_read_like_code() {
         "SECRET=token_hex(32)\n",
     ]);
 }
+
+#[test]
+fn a_street_in_a_log_may_begin_with_its_kind() {
+    check_texts(&[
+        "INFO Address=«LOCATION C/ Mayor 12, Madrid» status=ok",
+        "INFO Address=«LOCATION ul. Długa 5» status=ok",
+    ]);
+}

@@ -205,7 +205,8 @@ fn has_more_words(value: &str) -> bool {
         || (first.len() <= 6 && first.contains(|sign: char| sign.is_ascii_digit()));
     let goes_on = next.starts_with(|sign: char| sign.is_uppercase() || sign.is_ascii_digit() || sign == '(')
         || may_begin_name(next);
-    ((is_name || is_number) && goes_on) || may_begin_name(first)
+    let is_kind_of_street = matches!(first, "C/" | "c/" | "ul." | "al." | "av." | "via" | "calle" | "avenue");
+    ((is_name || is_number || is_kind_of_street) && goes_on) || may_begin_name(first)
 }
 
 /// Returns whether a word in lower case may begin the name of a person or a street.

@@ -35,11 +35,11 @@ fn other_of(pairs: &[[&'static str; 2]], word: &str) -> Option<&'static str> {
     pairs.iter().find_map(|pair| Some(pair[1 - pair.iter().position(|one| one.eq_ignore_ascii_case(word))?]))
 }
 
-/// Returns a street without the space before its house's number: `Lindenallee14`.
-pub fn with_attached_number(street: &str) -> Option<String> {
+/// Returns a street with its house's number joined in the other ways: `Lindenallee14`, `Lindenallee Nr. 14`.
+pub fn with_other_joints(street: &str) -> Option<[String; 2]> {
     let (name, number) = street.rsplit_once(' ')?;
     let is_number = number.starts_with(|first: char| first.is_ascii_digit());
-    (is_number && is_address(street)).then(|| format!("{name}{number}"))
+    (is_number && is_address(street)).then(|| [format!("{name}{number}"), format!("{name} Nr. {number}")])
 }
 
 /// Returns a street with a space before the letter of its house number: `Lindenweg 4 a`.

@@ -207,6 +207,7 @@ impl<'d> Evidence<'d> {
             is_column: is_list && scope.length > 1 && scope.position.is_none() && !Relation::is_plural(name),
             is_cell: false,
             is_party,
+            is_of_text: outer.is_text,
         });
     }
 }
