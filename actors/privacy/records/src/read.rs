@@ -7,6 +7,7 @@ mod excerpt;
 mod files;
 mod listed_lines;
 mod outer_data;
+mod panels;
 mod passages;
 mod secret_data;
 mod sections;
@@ -237,6 +238,7 @@ fn read_plain<'t>(input: Input<'t, '_>, named: Option<Syntax>, depth: usize, rec
     php::read(input, records);
     config::new_values(input, records);
     listed_lines::read(input, depth, records);
+    panels::read(input, depth, records);
     let syntax = named.unwrap_or_else(|| Syntax::of(&input.text[input.start..]));
     wrappers::read(input, syntax != Syntax::Data, records);
     match syntax {

@@ -2,12 +2,14 @@
 
 use std::ops::Range;
 
-use aesp_records::{Event, Form};
+use aesp_data_types::keys::Keys;
+use aesp_records::{Event, Form, Value};
 use aesp_scan::Hit;
 use aesp_values::{
     everyday::is_ordinary_phrase,
     given_names::has_given_name,
     nearby_names::{name_as_key, name_as_label, name_before_detail, name_of_entry, names_near},
+    plausible,
 };
 use ahash::AHashSet;
 
@@ -16,6 +18,7 @@ pub(super) const CONFIDENCE: f32 = 0.8;
 const MIN_ENTRIES: usize = 3;
 /// How far after its address an entry's bracket closes at most.
 const MAX_DETAILS_BYTES: usize = 96;
+const LIST_SEPARATORS: [&str; 2] = ["; ", " | "];
 
 /// Returns the names near those addresses and phone numbers that are no fields of a text's records.
 pub(super) fn names(text: &str, events: &[Event<'_>], identifiers: &[Hit<'_>]) -> Vec<Range<usize>> {
@@ -50,6 +53,31 @@ pub(super) fn introduced(text: &str, hits: &[Hit<'_>]) -> Vec<Range<usize>> {
         hit.start > 0 && (name == "DATE_OF_BIRTH" || (hit.data_type.identifies && name != "EMAIL_ADDRESS"))
     };
     hits.iter().filter(is_detail).filter_map(|hit| name_before_detail(text, hit.start)).collect()
+}
+
+/// Returns the later names of a label's list, whose separators end other values: `Customers: Ann Trew; Bo Quist`.
+pub(super) fn later_names(keys: &Keys, text: &str, events: &[Event<'_>]) -> Vec<Range<usize>> {
+    let mut names = Vec::new();
+    for event in events {
+        let Event::Value(Value { key: Some(label), span, form: Form::Prose, .. }) = event else { continue };
+        let follows = |separator: &&str| text[span.end..].starts_with(*separator);
+        let Some(separator) = LIST_SEPARATORS.into_iter().find(follows) else { continue };
+        let key = keys.read(label.as_bytes());
+        if !key.is_plural || !key.rules.iter().any(|rule| rule.row.name == "PERSON") {
+            continue;
+        }
+        let mut start = span.end + separator.len();
+        for item in text[start..].split(separator) {
+            let name = item.lines().next().unwrap_or_default().trim_end_matches(['.', ' ']);
+            let is_name = plausible::full_name(name) && !is_ordinary_phrase(name);
+            names.extend(is_name.then_some(start..start + name.len()));
+            if !is_name || name.len() < item.len() {
+                break;
+            }
+            start += item.len() + separator.len();
+        }
+    }
+    names
 }
 
 /// One of several people in a line: `Ann Trew (at@example.org, 01872 555013)`.

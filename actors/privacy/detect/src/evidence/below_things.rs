@@ -27,7 +27,7 @@ impl<'d> Evidence<'d> {
                 if is_group {
                     Kind::Place
                 } else {
-                    Kind::Document(Needs::BirthDate)
+                    Kind::Document(Needs::NameOrBirthDate)
                 }
             }
             _ => return,

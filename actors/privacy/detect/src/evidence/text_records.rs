@@ -195,7 +195,8 @@ impl<'d> Evidence<'d> {
         let is_in_row =
             |hit: &&Hit<'_>| hit.end - hit.start < string.text.len() && headless::is_identifier(hit);
         let identifiers: Vec<_> = self.scratch.iter().filter(is_in_row).copied().collect();
-        let introduced = addressees::introduced(string.text, &self.scratch);
+        let mut introduced = addressees::introduced(string.text, &self.scratch);
+        introduced.extend(addressees::later_names(&self.detector.rules.keys, string.text, events));
         let mut heads = Vec::new();
         if !events.is_empty() {
             let is_headed = |hit: &&Hit<'_>| is_in_row(hit) || hit.data_type.name == "DATE_OF_BIRTH";

@@ -84,3 +84,11 @@ fn an_address_under_any_key_is_that_of_the_person_around_it() {
         "team: Rovers\nhome:\n  town: Truro\n",
     ]);
 }
+
+#[test]
+fn a_town_below_a_things_key_counts_beside_a_surname() {
+    check_texts(&[
+        "tables:\n  - surname: «PERSON Quast»\n    city: «LOCATION Truro»\n",
+        "hotels:\n  - name: Grand Astoria\n    city: Truro\n",
+    ]);
+}

@@ -83,3 +83,12 @@ fn links_to_addresses_are_a_list_of_people() {
         "<li><a href=\"mailto:«EMAIL_ADDRESS w1@post.de»\">«PERSON Wendeline Quast»</a></li><li><a href=\"mailto:«EMAIL_ADDRESS w2@post.de»\">«PERSON Sarah Jones»</a></li><li><a href=\"mailto:«EMAIL_ADDRESS w3@post.de»\">Send Feedback</a></li>",
     ]);
 }
+
+#[test]
+fn a_labels_list_of_names_goes_on_after_semicolons_and_bars() {
+    check_texts(&[
+        "Customers: «PERSON Ann Trewin»; «PERSON Bob Quist»; «PERSON Wendeline Quast».",
+        "Patients: «PERSON Ann Trewin» | «PERSON Bob Quist»\nTotal: 2",
+        "Customer: «PERSON Ann Trewin»; Acme Works",
+    ]);
+}

@@ -178,3 +178,12 @@ fn a_filters_operator_passes_its_key_on() {
         "{\"lastName\": {\"equals\": \"String\"}}",
     ]);
 }
+
+#[test]
+fn a_panel_is_read_without_its_frame() {
+    check_texts(&[
+        "╭─ Customer ─────────╮\n│ Name: «PERSON Wendeline Quast» │\n│ DOB: «DATE_OF_BIRTH 1980-02-03»    │\n╰────────────────────╯",
+        "╭────────────────╮\n│ last_name,city │\n│ «PERSON Trewin»,«LOCATION Leeds»   │\n│                │\n╰────────────────╯",
+        "* Password: «PASSWORD Tig3r991x»   *\n* Street: «LOCATION 4 Mill Lane»   *\n",
+    ]);
+}

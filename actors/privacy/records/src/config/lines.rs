@@ -86,7 +86,7 @@ impl Iterator for Lines<'_> {
         let line =
             without_quoting(without_number(line).or_else(|| after_lettered_number(line)).unwrap_or(line));
         let start = line_end - line.len();
-        let line = markup::trim_end_styles(line.trim_end()).trim_end();
+        let line = without_right_frame(markup::trim_end_styles(line.trim_end())).trim_end();
         let end = start + line.len();
         let indented = markup::trim_start_styles(self.without_diff_sign(line)).trim_start();
         let kind = kind(indented);
@@ -100,6 +100,14 @@ impl Iterator for Lines<'_> {
         let is_item = content.len() < indented.len();
         Some(Line { kind, start, content: end - content.len(), end, indent, is_item, begins_file })
     }
+}
+
+/// Removes the side of a box from a line that begins with the other.
+fn without_right_frame(line: &str) -> &str {
+    let Some(inside) = line.strip_suffix(['│', '║', '┃', '*', '#']) else { return line };
+    let side = &line[inside.len()..];
+    let is_padded = inside.ends_with(if side.is_ascii() { "  " } else { " " });
+    if is_padded && line.trim_ascii_start().starts_with(side) { inside } else { line }
 }
 
 fn trim_digits(text: &str) -> Option<&str> {

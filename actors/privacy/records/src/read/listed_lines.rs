@@ -36,7 +36,7 @@ pub(super) fn read<'t>(input: Input<'t, '_>, depth: usize, records: &mut Records
 }
 
 /// Reads the lines of a list that has ended, and clears them.
-fn read_list<'t>(
+pub(super) fn read_list<'t>(
     input: Input<'t, '_>,
     spans: &mut Vec<Range<usize>>,
     depth: usize,
