@@ -11,7 +11,7 @@ use aesp_storage::{Store, TenantKeys, Transaction, encode};
 
 pub(crate) use self::unlinked::{EXPIRY, OMITTED, UNDER_TENANTS_TYPES};
 use self::{
-    copies::{Copies, Values},
+    copies::{Copies, HeldPerson, Sorted, Values},
     unlinked::Survey,
 };
 pub use self::{
@@ -19,7 +19,7 @@ pub use self::{
     unlinked::Unlinked,
 };
 use crate::{
-    Holds,
+    Holds, KeptForHolds,
     capture::{groups_of, with_keys},
     close_requests_of,
     consent::ConsentRow,
@@ -58,13 +58,19 @@ pub struct Linked {
 
 impl Erasure {
     /// Erases what is the subject's, but sealed under other keys. It comes before the subject's key is destroyed, because it reads the
-    /// subject's values. Repeating it does no harm.
+    /// subject's values. Repeating it does no harm. It adds the copies that it leaves for a hold to what the holds keep.
     ///
     /// # Errors
     /// `INVALID_REQUEST` without a reason; those of [`Holds::check_unchanged`]; the store's.
-    pub async fn erase_linked(&self, store: &Store) -> Result<Linked, Error> {
+    pub async fn erase_linked(&mut self, store: &Store) -> Result<Linked, Error> {
         aesp_retention::check_reason(&self.reason)?;
-        let mut linked = Box::pin(self.remove_token_copies(store)).await?;
+        let (linked, kept) = Box::pin(self.remove_token_copies(store)).await?;
+        self.holds.kept.add(kept);
+        self.destroy_linked_keys(store, linked).await
+    }
+
+    /// Destroys the keys of captured content, and the substitute's if the holds keep nothing any more.
+    async fn destroy_linked_keys(&self, store: &Store, mut linked: Linked) -> Result<Linked, Error> {
         Box::pin(self.holds.seal_tokens_again(store)).await?;
         if self.holds.kept.tokens + self.holds.kept.outcomes == 0 {
             let substitute = [self.holds.substitute];
@@ -124,22 +130,26 @@ impl Erasure {
 
     /// A phone number that another result had alone or in a list isn't sealed under the key of the subject's address, and a surname may be
     /// under none. Such a copy goes. One in somebody else's record stays.
-    async fn remove_token_copies(&self, store: &Store) -> Result<Linked, Error> {
+    async fn remove_token_copies(&self, store: &Store) -> Result<(Linked, KeptForHolds), Error> {
         let tenant = self.holds.tenant;
         let subject = self.holds.subject;
         let keys = store.run(move |tx| Box::pin(tx.tenant_keys(tenant))).await?;
         let values = values_of(store, tenant, &keys, subject).await?;
         let mut survey = Survey::new(&keys, subject, &values);
-        let mut copies = Copies::new(&keys, &self.holds, &values);
+        let sessions = sessions_with(store, tenant, subject, &values).await?;
+        let held_people = self.held_people_in(store, &keys, &sessions).await?;
+        let mut copies = Copies::new(&keys, &self.holds, &held_people, &values);
         let mut token_copies = 0;
-        for session in sessions_with(store, tenant, subject, &values).await? {
+        let mut kept = KeptForHolds::default();
+        for session in sessions {
             let visit = |token: OpenToken| {
                 survey.add(&token);
                 copies.add(token);
             };
             each_token(store, tenant, session, visit).await?;
             survey.end_session(session);
-            let to_remove = copies.end_session();
+            let Sorted { to_remove, held } = copies.end_session();
+            kept.add(self.holds.keep_copies(store, &held).await?);
             for some in to_remove.chunks(ROWS_AT_ONCE) {
                 store.run_borrowing(move |tx| Box::pin(self.remove_rows(tx, some))).await?;
             }
@@ -148,7 +158,30 @@ impl Erasure {
         let unlinked = survey.finish();
         let mut still_reversible = copies.into_reversible();
         still_reversible.extend(unlinked.values);
-        Ok(Linked { capture_keys: 0, token_copies, still_reversible, unlinked_sessions: unlinked.sessions })
+        let linked =
+            Linked { capture_keys: 0, token_copies, still_reversible, unlinked_sessions: unlinked.sessions };
+        Ok((linked, kept))
+    }
+
+    /// Returns the held people whom any of these sessions had.
+    async fn held_people_in(
+        &self,
+        store: &Store,
+        keys: &TenantKeys,
+        sessions: &BTreeSet<SessionId>,
+    ) -> Result<Vec<HeldPerson>, Error> {
+        let tenant = self.holds.tenant;
+        let mut people = Vec::new();
+        for (hold, person) in self.holds.held.iter().copied() {
+            if sessions_of(store, tenant, person).await?.iter().any(|session| sessions.contains(session)) {
+                people.push(HeldPerson {
+                    hold,
+                    person,
+                    values: values_of(store, tenant, keys, person).await?,
+                });
+            }
+        }
+        Ok(people)
     }
 
     async fn remove_rows(&self, tx: &Transaction, keys: &[TokenKey]) -> Result<(), Error> {

@@ -2,6 +2,7 @@
 //!
 //! These are sealed under the keys of all whom they concern. An erasure leaves those that are a held person's too: see [`shared`].
 
+mod copies;
 mod shared;
 
 use std::collections::BTreeSet;
@@ -10,6 +11,7 @@ use aesp_proto::{Error, ErrorCode, HoldId, PrincipalId, SessionId, TenantId, Tim
 use aesp_retention::{Hold, hold_on_subject, holds};
 use aesp_storage::{Kind, Store, Transaction};
 
+pub(crate) use self::copies::HeldCopy;
 pub use self::shared::KeptForHolds;
 use crate::{
     erasure::other_forms_of,
@@ -74,7 +76,7 @@ pub struct Holds {
     pub(crate) subject: PrincipalId,
     /// The pseudonym whose key replaces the subject's in what the holds keep.
     pub(crate) substitute: PrincipalId,
-    held: Vec<(HoldId, PrincipalId)>,
+    pub(crate) held: Vec<(HoldId, PrincipalId)>,
     /// The sessions that concerned both the subject and a held person. Their outcomes are the caller's to check.
     pub shared_sessions: BTreeSet<SessionId>,
     /// What the holds keep of the subject's data.

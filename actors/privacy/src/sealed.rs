@@ -73,6 +73,25 @@ pub(crate) async fn with_key_replaced(
     seal(&keys, place, &plaintext).map(Some)
 }
 
+/// Returns sealed data under these subjects' keys too, or nothing if one of its keys was destroyed.
+pub(crate) async fn with_keys_added(
+    tx: &Transaction,
+    tenant: TenantId,
+    place: &[u8],
+    sealed: &[u8],
+    subjects: &[PrincipalId],
+) -> Result<Option<Vec<u8>>, Error> {
+    let (names, ciphertext) = parts(sealed)?;
+    let Some(mut keys) = keys_of(tx, tenant, &names).await? else { return Ok(None) };
+    let plaintext = AuditKey::joint(&keys)?.open(place, ciphertext)?;
+    let first = names.first().and_then(|name| AuditKeyName::of_event(name));
+    let (partition, _) = first.ok_or_else(|| Error::internal("sealed data has no key of a period"))?;
+    for subject in subjects {
+        keys.push(tx.audit_sealer(tenant, partition.period, Some(*subject)).await?);
+    }
+    seal(&keys, place, &plaintext).map(Some)
+}
+
 /// Returns whether none of the keys of sealed data was destroyed.
 pub(crate) async fn is_readable(tx: &Transaction, tenant: TenantId, sealed: &[u8]) -> Result<bool, Error> {
     let (names, _) = parts(sealed)?;

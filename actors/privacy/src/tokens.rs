@@ -55,6 +55,11 @@ impl TokenRow {
         Ok(self.ownership()?.owners)
     }
 
+    /// Returns its parts that are sealed, all under the same keys.
+    pub(crate) fn sealed_parts(&mut self) -> impl Iterator<Item = &mut Sealed> {
+        [Some(&mut self.value), self.spelling.as_mut(), self.whole_name.as_mut()].into_iter().flatten()
+    }
+
     pub(crate) fn ownership(&self) -> Result<Ownership, Error> {
         let mut owners = Vec::from_iter(self.value.owners()?.into_iter().skip(1));
         let erasers = owners.split_off(owners.len().saturating_sub(self.erasers));

@@ -6,13 +6,14 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use aesp_detect::phones;
-use aesp_proto::PrincipalId;
+use aesp_proto::{HoldId, PrincipalId};
 use aesp_storage::TenantKeys;
 use serde::Serialize;
 
 use super::joined;
 use crate::{
     Holds,
+    holds::HeldCopy,
     owners::{Link, Ownership},
     people::{NameWords, is_name},
     phone::other_spelling,
@@ -114,7 +115,10 @@ impl Values {
 
     /// Returns whether a token's value joins one of the subject's with others.
     pub(super) fn are_joined_in(&self, token: &OpenToken) -> bool {
-        joined::items(token).into_iter().any(|item| self.items.contains(&unspelled(item)))
+        let has = |item: &str| self.items.contains(&unspelled(item));
+        // A query may join the parts of each name too.
+        let has_all_words = |item: &str| is_name(&token.data_type) && item.split(' ').all(has);
+        joined::items(token).into_iter().any(|item| has(item) || has_all_words(item))
     }
 
     /// Returns the identifiers of the subject's records.
@@ -140,7 +144,7 @@ struct Duplicate {
     /// Without its differences of spelling.
     value: String,
     is_identifier: bool,
-    is_held: bool,
+    held: Option<HeldCopy>,
     ownership: Ownership,
 }
 
@@ -150,10 +154,25 @@ struct Further {
     value: String,
 }
 
+/// A held person who was in one of the subject's sessions.
+pub(super) struct HeldPerson {
+    pub(super) hold: HoldId,
+    pub(super) person: PrincipalId,
+    pub(super) values: Values,
+}
+
+/// What becomes of one session's copies.
+#[derive(Default)]
+pub(super) struct Sorted {
+    pub(super) to_remove: Vec<TokenKey>,
+    pub(super) held: Vec<HeldCopy>,
+}
+
 /// Sorts the tokens of one session after another into those that go and those that stay.
 pub(super) struct Copies<'a> {
     keys: &'a TenantKeys,
     holds: &'a Holds,
+    held_people: &'a [HeldPerson],
     values: &'a Values,
     identifiers: BTreeSet<PrincipalId>,
     /// Of the current session.
@@ -167,10 +186,16 @@ pub(super) struct Copies<'a> {
 }
 
 impl<'a> Copies<'a> {
-    pub(super) fn new(keys: &'a TenantKeys, holds: &'a Holds, values: &'a Values) -> Self {
+    pub(super) fn new(
+        keys: &'a TenantKeys,
+        holds: &'a Holds,
+        held_people: &'a [HeldPerson],
+        values: &'a Values,
+    ) -> Self {
         Self {
             keys,
             holds,
+            held_people,
             values,
             identifiers: values.identifiers(),
             duplicates: Vec::new(),
@@ -195,11 +220,11 @@ impl<'a> Copies<'a> {
         }
         let identifier = identifier_of(self.keys, &token);
         let is_subjects = self.values.has(identifier, &value) || self.values.are_joined_in(&token);
-        let OpenToken { key, data_type, ownership, sealers, value: written, .. } = token;
+        let held = if is_subjects { self.held_copy(&token, identifier, &value) } else { None };
+        let OpenToken { key, data_type, ownership, value: written, .. } = token;
         if is_subjects {
             let is_identifier = identifier.is_some();
-            let is_held = self.holds.hold_on(&sealers).is_some();
-            self.duplicates.push(Duplicate { key, data_type, value, is_identifier, is_held, ownership });
+            self.duplicates.push(Duplicate { key, data_type, value, is_identifier, held, ownership });
         } else if self.has_stranger(&ownership.owners) {
             if is_name(&data_type) {
                 self.with_other_name.insert(ownership.owners);
@@ -209,23 +234,34 @@ impl<'a> Copies<'a> {
         }
     }
 
-    /// Returns the rows to remove from the session whose tokens were added.
-    pub(super) fn end_session(&mut self) -> Vec<TokenKey> {
-        let mut to_remove = Vec::new();
+    /// Returns a copy as a hold keeps it, if the held person's erasure would take it.
+    fn held_copy(&self, token: &OpenToken, identifier: Option<PrincipalId>, value: &str) -> Option<HeldCopy> {
+        let has_copy =
+            |held: &&HeldPerson| held.values.has(identifier, value) || held.values.are_joined_in(token);
+        let sealer = self.holds.held.iter().find(|(_, person)| token.sealers.contains(person)).copied();
+        let owner = || self.held_people.iter().find(has_copy).map(|held| (held.hold, held.person));
+        let (hold, person) = sealer.or_else(owner)?;
+        Some(HeldCopy { key: token.key, hold, person })
+    }
+
+    /// Decides about the copies in the session whose tokens were added.
+    pub(super) fn end_session(&mut self) -> Sorted {
+        let mut sorted = Sorted::default();
         for duplicate in std::mem::take(&mut self.duplicates) {
             if self.is_in_other_record(&duplicate) {
                 self.leave(duplicate.data_type, Reason::OtherRecord, duplicate.value);
-            } else if duplicate.is_held {
+            } else if let Some(held) = duplicate.held {
+                sorted.held.push(held);
                 self.leave(duplicate.data_type, Reason::LegalHold, duplicate.value);
             } else {
-                to_remove.push(duplicate.key);
+                sorted.to_remove.push(duplicate.key);
             }
         }
         for record in std::mem::take(&mut self.further).into_values() {
             self.leave_record(record);
         }
         self.with_other_name.clear();
-        to_remove
+        sorted
     }
 
     pub(super) fn into_reversible(self) -> Vec<Reversible> {

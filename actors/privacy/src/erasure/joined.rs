@@ -20,7 +20,8 @@ pub(super) fn items(token: &OpenToken) -> Vec<&str> {
     if !token.ownership.owners.is_empty() {
         return Vec::new();
     }
-    let items = Vec::from_iter(token.value.split(SEPARATORS).map(str::trim));
+    let items =
+        Vec::from_iter(token.value.split(SEPARATORS).flat_map(|item| item.split(" / ")).map(str::trim));
     // `Byron, Ada` is one name.
     let is_inverted_name = is_name(&token.data_type)
         && items.len() == 2

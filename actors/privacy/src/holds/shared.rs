@@ -20,7 +20,7 @@ use crate::{
 };
 
 /// Tokens that one transaction seals again. Each may have 66 kB.
-const TOKENS_AT_ONCE: usize = 100;
+pub(super) const TOKENS_AT_ONCE: usize = 100;
 
 /// What an erasure leaves, because it is a held person's too.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize)]
@@ -199,9 +199,7 @@ impl Holds {
         for key in keys {
             let Some(mut row) = tx.get::<TokenRow>(self.tenant, key).await? else { continue };
             let place = encode(key);
-            for part in
-                [Some(&mut row.value), row.spelling.as_mut(), row.whole_name.as_mut()].into_iter().flatten()
-            {
+            for part in row.sealed_parts() {
                 if let Some(data) = self.sealed_again(tx, &place, &part.bytes()?).await? {
                     *part = Sealed::from_bytes(&data);
                 }

@@ -152,11 +152,15 @@ async fn her_number_goes_also_in_its_national_form() {
 
 #[tokio::test]
 async fn a_value_that_joins_hers_with_others_goes() {
-    let record = json!({ "last_name": "Byron", "email": ADA, "address": "12 Fore St, Truro" });
+    let record =
+        json!({ "first_name": "Ada", "last_name": "Byron", "email": ADA, "address": "12 Fore St, Truro" });
     for (key, value, has_hers) in [
         ("group_concat(address)", "9 Ash Road, Leeds,12 Fore St, Truro", true),
         ("group_concat(address)", "9 Ash Road, Leeds,112 Fore St, Truro", false),
         ("group_concat(last_name)", "Hosken,Byron,Yeo", true),
+        ("group_concat(full_name)", "Bob Yeo,Ada Byron", true),
+        ("group_concat(full_name)", "Bob Yeo / Ada Byron", true),
+        ("group_concat(full_name)", "Bob Byron,Ada Yeo", false),
         ("full_name", "Byron, Bob", false),
     ] {
         let fixture = Fixture::new().await;

@@ -24,7 +24,7 @@ impl Fixture {
     pub(super) async fn erase(&self, identifier: &str) -> Result<Linked, aesp_proto::Error> {
         let subject = self.subject(identifier).await;
         let holds = Holds::check(&self.store, TENANT, subject).await?;
-        let erasure = Erasure { holds, reason: "asked".into(), by: AGENT, at: self.clock.now() };
+        let mut erasure = Erasure { holds, reason: "asked".into(), by: AGENT, at: self.clock.now() };
         let linked = erasure.erase_linked(&self.store).await?;
         self.destroy(Some(subject)).await;
         Ok(linked)

@@ -124,3 +124,31 @@ async fn her_name_in_a_held_persons_record_is_counted_as_still_reversible() {
     let names = Reversible { data_type: "PERSON".into(), reason: Reason::LegalHold, values: 2 };
     assert_eq!(fixture.erase(ADA).await.unwrap().still_reversible, [names]);
 }
+
+#[tokio::test]
+async fn a_token_that_joins_her_name_with_a_held_persons_stays_until_an_erasure_after_the_release() {
+    const KEY: &str = "group_concat(last_name)";
+    let fixture = Fixture::new().await;
+    let store = &fixture.store;
+    let both = fixture.tokenized(SESSION, &json!({ KEY: "Byron,Yeoman" })).await;
+    let records = json!([{ "email": ADA, "last_name": "Byron" }, { "email": BOB, "last_name": "Yeoman" }]);
+    fixture.tokenized(SESSION, &records).await;
+    let hold = fixture.hold(BOB).await;
+    let ada = fixture.subject(ADA).await;
+    let now = fixture.clock.now();
+    for _ in 0..2 {
+        let holds = Holds::check(store, TENANT, ada).await.unwrap();
+        let mut erasure = Erasure { holds, reason: "asked".into(), by: AGENT, at: now };
+        erasure.erase_linked(store).await.unwrap();
+        assert_eq!(Vec::from_iter(erasure.holds.kept.hold_ids.clone()), [hold]);
+        assert_eq!(erasure.holds.kept.tokens, 1);
+        fixture.destroy(Some(ada)).await;
+        store.run_borrowing(|tx| Box::pin(erasure.forget(tx, true))).await.unwrap();
+        assert!(fixture.reverses(SESSION, &both[KEY]).await);
+    }
+
+    let released = Released { at: now, by: AGENT, reason: "settled".into() };
+    store.run(move |tx| Box::pin(release_hold(tx, TENANT, hold, released.clone(), false))).await.unwrap();
+    fixture.erase(ADA).await.unwrap();
+    assert!(!fixture.reverses(SESSION, &both[KEY]).await);
+}

@@ -47,7 +47,7 @@ impl Privacy {
         aesp_privacy::check_one_person(&base.store, tenant, subject, &name.identifier).await?;
         let has_other_spelling = Box::pin(self.check_other_spelling(tenant, &name, subject)).await?;
         let by = granted.caller().principal_id();
-        let erasure = Erasure { holds, reason, by, at: base.clock.now() };
+        let mut erasure = Erasure { holds, reason, by, at: base.clock.now() };
         let is_known = aesp_privacy::has_data(&base.store, tenant, subject, erasure.at).await?;
         let linked = erasure.erase_linked(&base.store).await?;
         Box::pin(aesp_session::keep_held_outcomes(&base.store, tenant, &erasure.holds)).await?;
