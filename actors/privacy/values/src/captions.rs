@@ -73,9 +73,12 @@ pub fn is_widget(value: &str) -> bool {
     ) || (is_name && WIDGETS.iter().any(|ending| value.len() > ending.len() && value.ends_with(ending)))
 }
 
-/// Returns whether a value shows a form where digits go: `(999) 999-9999`.
+/// Returns whether a value shows a form where digits go: `(999) 999-9999`, `+1 (___) ___-____`.
 pub fn is_input_mask(value: &str) -> bool {
-    value.contains("99") && value.bytes().all(|byte| b"9 ()-./+".contains(&byte))
+    let has_only =
+        |text: &str, place: u8| text.bytes().all(|byte| byte == place || b" ()-./+".contains(&byte));
+    let national = value.trim_start_matches(|sign: char| sign == '+' || sign.is_ascii_digit());
+    (value.contains("99") && has_only(value, b'9')) || (value.contains("__") && has_only(national, b'_'))
 }
 
 /// Returns whether a value names a column by its number: `col_12`.

@@ -18,6 +18,8 @@ use super::{Evidence, captions, scope::Scope};
 
 const STEP_KEYS: [&str; 6] =
     ["run", "uses", "command", "script", "ansible.builtin.command", "ansible.builtin.shell"];
+/// Words that make a value in capitals a placeholder.
+const INSTRUCTIONS: [&str; 7] = ["REPLACE", "INSERT", "ENTER", "PASTE", "PUT", "HERE", "EXAMPLE"];
 /// How much of a step is searched for its second line.
 const MAX_STEP_BYTES: usize = 256;
 
@@ -98,14 +100,36 @@ impl<'d> Evidence<'d> {
     }
 }
 
-/// Returns whether an environment variable has a password that is made of its own words: `DB_PASSWORD=dbpassword`.
+/// Returns whether a setting has a password that reads like a variable: `DB_PASSWORD=dbpassword`, `DB_PASSWORD=ACME_PROD_PW`.
 fn is_own_password(key: Key<'_>, name: &str, value: &Leaf<'_>) -> bool {
+    if value.form() != Form::Data || !key.rules.first().is_some_and(|rule| rule.data_type.is_secret()) {
+        return false;
+    }
     let is_variable = name.contains('_') && !name.contains(char::is_lowercase);
-    is_variable
-        && value.form() == Form::Data
-        && key.rules.first().is_some_and(|rule| rule.data_type.is_secret())
-        && is_column_name(value.text)
-        && is_echo(name, value.text)
+    let has_own_words = is_variable && is_column_name(value.text) && is_echo(name, value.text);
+    has_own_words || (is_in_capitals(name, value.text) && fills_setting(name, value, is_variable))
+}
+
+/// Returns whether a value is words in capitals that are neither its key nor a placeholder.
+fn is_in_capitals(name: &str, value: &str) -> bool {
+    value.bytes().all(|byte| byte.is_ascii_uppercase() || byte == b'_')
+        && !value.ends_with(name)
+        && !value.eq_ignore_ascii_case(name)
+        && !value.split('_').any(|word| INSTRUCTIONS.contains(&word))
+}
+
+/// Returns whether a value ends a line of an env file or an INI file, where a reference would begin with a sign.
+fn fills_setting(name: &str, value: &Leaf<'_>, is_variable: bool) -> bool {
+    let text = value.string().text;
+    let (before, rest) = text.split_at(value.in_string(0..0).start);
+    let is_ini = matches!(text.as_bytes(), [b'[', b'a'..=b'z' | b'A'..=b'Z', ..]);
+    let sign = if is_ini && before.ends_with(' ') { " = " } else { "=" };
+    let assigned = before.strip_suffix(sign);
+    let Some(lead) = assigned.and_then(|assigned| assigned.strip_suffix(name)) else { return false };
+    let lead = lead.trim_end_matches("export ").trim_end_matches(['+', '-']);
+    (is_variable || is_ini)
+        && (lead.is_empty() || lead.ends_with('\n'))
+        && rest.lines().next() == Some(value.text)
 }
 
 /// Returns whether a `name` stands above the command of a workflow's or a playbook's step.

@@ -196,6 +196,14 @@ impl Row {
         self.identifier.is_none() && self.cells.len() > 1 && self.cells[1..].iter().all(Range::is_empty)
     }
 
+    /// Returns whether it has words with gaps between them, as a spreadsheet saves the merged headings of several columns.
+    fn may_group_columns(&self, text: &str) -> bool {
+        let is_heading = |cell: &str| !plausible::has_digit(cell) && !is_given(cell);
+        self.identifier.is_none()
+            && self.cells.iter().any(Range::is_empty)
+            && self.cells.iter().all(|cell| is_heading(&text[cell.clone()]))
+    }
+
     fn is_rule(&self, text: &str) -> bool {
         let texts = || self.cells.iter().map(|cell| &text[cell.clone()]);
         texts().all(|cell| cell.trim_matches(['-', ':']).is_empty())
@@ -211,7 +219,8 @@ impl<'t> Table<'t> {
     fn new(text: &'t str, found: HeadlessTable, identifiers: &[Hit<'_>], keyed_ends: &[usize]) -> Self {
         let mut rows: Vec<_> =
             found.rows.into_iter().map(|cells| Row::new(text, cells, identifiers)).collect();
-        let titles = rows.iter().take_while(|row| row.is_padded_title()).count();
+        let titles =
+            rows.iter().take_while(|row| row.is_padded_title() || row.may_group_columns(text)).count();
         let has_name = |row: &Row| row.cells.iter().any(|cell| is_given(&text[cell.clone()]));
         if rows.get(titles).is_some_and(|row| row.may_be_header(text) && !has_name(row)) {
             rows.drain(..titles);

@@ -49,12 +49,18 @@ impl Remembered {
         }
     }
 
-    /// Finds a number in a run of digits that capitals or zeros precede: `MRN44881234`, `0044881234`.
+    /// Finds a number in a run of digits that letters or zeros precede: `MRN44881234`, `mrn44881234.pdf`, `0044881234`.
     fn after_prefix(&self, index: &Index, text: &str, run: Range<usize>) -> Option<(Range<usize>, Value)> {
         let written = &text[run.clone()];
-        let follows_capitals = matches!(text.as_bytes()[..run.start], [.., b'A'..=b'Z', b'A'..=b'Z']);
-        let may_begin =
-            follows_capitals || (written.starts_with('0') && begins_word(text.as_bytes(), run.start));
+        let follows_word = match &text.as_bytes()[..run.start] {
+            [.., b'A'..=b'Z', b'A'..=b'Z'] => true,
+            // A hash has only hexadecimal digits.
+            [.., one, other, b'a'..=b'z'] if one.is_ascii_alphabetic() && other.is_ascii_lowercase() => {
+                !text[run.start - 3..run.start].bytes().all(|byte| byte.is_ascii_hexdigit())
+            }
+            _ => false,
+        };
+        let may_begin = follows_word || (written.starts_with('0') && begins_word(text.as_bytes(), run.start));
         if !may_begin || written.len() > MAX_PADDED_DIGITS || text[run.end..].starts_with(char::is_alphabetic)
         {
             return None;

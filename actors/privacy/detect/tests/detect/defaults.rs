@@ -72,3 +72,12 @@ fn an_update_may_set_several_columns_at_once() {
         "UPDATE c SET (last_name, dob) = ('«PERSON Trewin»','«DATE_OF_BIRTH 1981-03-14»')",
     ]);
 }
+
+#[test]
+fn words_in_capitals_are_a_password_in_an_env_file() {
+    check_texts(&[
+        "SMTP_PASSWORD=«PASSWORD ACME_PROD_PW»\nexport DB_PASSWORD=«PASSWORD MY_SUPER_SECRET_PW»\n",
+        "[pypi]\npassword = «PASSWORD A_SUPER_SECRET_PASSWORD»\n",
+        "API_KEY=YOUR_API_KEY\nAPI_TOKEN=REPLACE_WITH_TOKEN\nSECRET_KEY=APP_SECRET_KEY\n",
+    ]);
+}

@@ -998,3 +998,9 @@ fn a_hidden_full_name_is_found_in_an_identifier_and_in_an_encoded_word() {
     assert_eq!(later("=?UTF-8?Q?Re_O=27Driscoll?="), "=?UTF-8?Q?Re_[PERSON]?=");
     assert_eq!(later("Sent to Lindenallee Nr. 45"), "Sent to [LOCATION]");
 }
+
+#[test]
+fn a_hidden_number_is_found_after_a_word_but_not_in_a_hash() {
+    let later = after("last_name,mrn\nTrewin,44881234\n");
+    assert_eq!(later("mrn44881234.pdf in fade44881234"), "mrn[MEDICAL_RECORD_NUMBER].pdf in fade44881234");
+}

@@ -119,3 +119,10 @@ fn a_quoted_cell_of_several_lines_stays_in_its_row() {
         .concat()]);
     }
 }
+
+#[test]
+fn merged_headings_above_a_header_are_no_row() {
+    check_texts(&[
+        ",Guest,,Emergency contact,\nRoom,First,Last,Name,Phone\n1,«PERSON Ann»,«PERSON Trewin»,«PERSON Bob Quist»,«PHONE_NUMBER 020 7946 0958»\n2,«PERSON Eve»,«PERSON Plumb»,«PERSON Oderic Quast»,«PHONE_NUMBER 020 7946 0959»\n",
+    ]);
+}

@@ -417,3 +417,11 @@ fn a_password_may_be_a_propertys_body_stand_first_in_a_comparison_or_have_a_back
 fn an_account_in_a_playbook_is_no_person() {
     check_texts(&["- name: Create user\n  ansible.builtin.user:\n    name: postgres\n    state: present\n"]);
 }
+
+#[test]
+fn a_variable_in_a_message_and_an_input_mask_are_no_values() {
+    check_texts(&[
+        "croak \"$caller: Cannot Load DBM Filter\";",
+        "const masks = { phone: \"+1 (___) ___-____\" };",
+    ]);
+}

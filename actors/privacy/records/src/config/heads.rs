@@ -78,7 +78,10 @@ impl<'t> Head<'t> {
             false if span.len() > 1 || closers.contains(markup::is_space) => Sign::Equals,
             false => Sign::TightEquals,
         };
-        if is_colon && is_other_colon(before, key, sign, &text[value..]) {
+        // A message may begin with a variable's value: `"$caller: Cannot load"`.
+        let is_interpolated = closers.is_empty()
+            && window[..words.len()].trim_end_matches(key.trim_start_matches('$')).ends_with("\"$");
+        if is_colon && (is_interpolated || is_other_colon(before, key, sign, &text[value..])) {
             return None;
         }
         if text[value..].starts_with('"') && ends_with_binding(&text[..value]) {
