@@ -92,9 +92,14 @@ pub fn is_lettered(word: &[u8]) -> bool {
         && word.iter().any(|byte| matches!(byte, b'g'..=b'z'))
 }
 
+/// Returns whether a text is a number as long as most ids are, and too short for a card.
+#[inline]
+pub fn is_short_number(text: &[u8]) -> bool {
+    (8..13).contains(&text.len()) && text.iter().all(u8::is_ascii_digit)
+}
+
 /// Returns whether a word is as long as a commit's hash, or a number too short for a card. No pattern matches these common words.
 #[inline]
 pub fn is_id_or_commit(word: &[u8], following: Option<&u8>) -> bool {
-    let is_id = (8..13).contains(&word.len()) && word.iter().all(u8::is_ascii_digit);
-    (is_id || word.len() == 40) && matches!(following, None | Some(b'/' | b'?'))
+    (is_short_number(word) || word.len() == 40) && matches!(following, None | Some(b'/' | b'?'))
 }

@@ -147,7 +147,7 @@ impl Detector {
             .transpose()?;
         let opened = evidence.opened.clone();
         let json = opened.as_ref().map_or(json, |opened| &opened.json);
-        let mut locate = Locate::new(self, &evidence, base.as_ref(), known);
+        let mut locate = Locate::new(self, &evidence, base.as_deref(), known);
         if locate.may_find() {
             walk(json, &mut locate, &mut ())?;
         }
@@ -166,7 +166,7 @@ impl Detector {
     ) -> Result<Vec<Finding>, Error> {
         let evidence = Evidence::of_text(self, text, schema)?;
         let base = self.base.as_deref().map(|base| Evidence::of_text(base, text, schema)).transpose()?;
-        let mut locate = Locate::new(self, &evidence, base.as_ref(), known);
+        let mut locate = Locate::new(self, &evidence, base.as_deref(), known);
         locate.leaf(&mut (), &Leaf::plain(text))?;
         let mut findings = locate.findings;
         evidence.assign(base, text.len(), &mut findings);

@@ -139,7 +139,7 @@ impl<'d> Evidence<'d> {
         json: &[u8],
         schema: Option<&'d Value>,
         is_chunk: bool,
-    ) -> Result<Self, Error> {
+    ) -> Result<Box<Self>, Error> {
         let evidence = Self::of_json(detector, json, schema, is_chunk, None)?;
         if !evidence.may_have_blob {
             return Ok(evidence);
@@ -155,13 +155,13 @@ impl<'d> Evidence<'d> {
         schema: Option<&'d Value>,
         is_chunk: bool,
         opened: Option<&Arc<Opened>>,
-    ) -> Result<Self, Error> {
+    ) -> Result<Box<Self>, Error> {
         let judge = |labels| {
             let mut evidence = Self::new(detector, schema, json.len(), labels);
             evidence.running = is_chunk.then(Vec::new);
             evidence.opened = opened.cloned();
             let mut root = evidence.root();
-            walk(json, &mut evidence, &mut root)?;
+            walk(json, &mut *evidence, &mut root)?;
             evidence.judge_lines()?;
             evidence.finish(&root);
             Ok(evidence)
@@ -179,7 +179,7 @@ impl<'d> Evidence<'d> {
         detector: &'d Detector,
         text: &str,
         schema: Option<&'d Value>,
-    ) -> Result<Self, Error> {
+    ) -> Result<Box<Self>, Error> {
         let mut evidence = Self::new(detector, schema, text.len(), Labels::default());
         let mut root = evidence.root();
         evidence.leaf(&mut root, &Leaf::plain(text))?;
@@ -187,8 +187,9 @@ impl<'d> Evidence<'d> {
         Ok(evidence)
     }
 
-    fn new(detector: &'d Detector, schema: Option<&'d Value>, bytes: usize, labels: Labels<'d>) -> Self {
-        Self {
+    /// It is boxed, because it has some 2 kB, and is returned through several calls.
+    fn new(detector: &'d Detector, schema: Option<&'d Value>, bytes: usize, labels: Labels<'d>) -> Box<Self> {
+        Box::new(Self {
             detector,
             schema: schema.unwrap_or(&Value::Null),
             budget: Budget::for_bytes(bytes),
@@ -216,7 +217,7 @@ impl<'d> Evidence<'d> {
             latest_name: String::new(),
             marks: 0,
             scratch: Vec::new(),
-        }
+        })
     }
 
     /// Ends the pass, and sorts the hits by leaf.
@@ -229,7 +230,12 @@ impl<'d> Evidence<'d> {
     }
 
     /// Gives the findings their records. `base` is the evidence without a tenant's types, and `length` is the input's.
-    pub(crate) fn assign(mut self, base: Option<Self>, length: usize, findings: &mut [Finding]) {
+    pub(crate) fn assign(
+        mut self: Box<Self>,
+        base: Option<Box<Self>>,
+        length: usize,
+        findings: &mut [Finding],
+    ) {
         if findings.is_empty() {
             return;
         }

@@ -52,7 +52,7 @@ struct Counted {
 struct Pass<'d> {
     evidence: &'d Evidence<'d>,
     /// The document's certain values.
-    own: Option<Remembered>,
+    own: Option<Box<Remembered>>,
     addressed: Addressed<'d>,
     /// No shorter text can spell one of them.
     least_own_bytes: usize,
@@ -67,7 +67,7 @@ impl<'d> Pass<'d> {
         Self {
             evidence,
             addressed: Addressed::new(&evidence.respelled),
-            least_own_bytes: own.as_ref().map_or(usize::MAX, Remembered::least_letters),
+            least_own_bytes: own.as_deref().map_or(usize::MAX, Remembered::least_letters),
             own,
             ahead: &evidence.hits,
             displaced_ahead: &evidence.displaced,

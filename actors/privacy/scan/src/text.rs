@@ -14,7 +14,10 @@ use aesp_decode::{
     decorations,
     folding::Folded,
     line_folds::indented_breaks,
-    prefilter::{is_id_or_commit, is_lettered, is_timestamp, may_have_literal, may_identify, next_sign},
+    prefilter::{
+        is_id_or_commit, is_lettered, is_short_number, is_timestamp, may_have_literal, may_identify,
+        next_sign,
+    },
     words::{
         begins_word, is_alphanumeric, is_letter_at, run_end, run_start, stands_apart, without_zero_fraction,
     },
@@ -94,6 +97,7 @@ impl<'d, 't> Scan<'d, 't> {
     #[inline]
     pub fn may_have_forms(text: &[u8], classes: Classes) -> bool {
         text.len() >= MIN_BYTES
+            && !(classes.has(Classes::DIGIT) && is_short_number(text))
             && (classes.has(SIGNS.and(Classes::FOLDING)) || may_have_literal(text, classes))
     }
 

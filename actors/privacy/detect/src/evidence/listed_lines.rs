@@ -130,7 +130,7 @@ impl Evidence<'_> {
     }
 
     /// Judges a text that was put together, within this document's budget.
-    pub(super) fn judged_alone(&mut self, text: &str) -> Result<Self, Error> {
+    pub(super) fn judged_alone(&mut self, text: &str) -> Result<Box<Self>, Error> {
         let mut whole = Self::new(self.detector, None, 0, Labels::default());
         swap(&mut whole.budget, &mut self.budget);
         let mut root = whole.root();

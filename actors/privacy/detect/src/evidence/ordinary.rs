@@ -8,11 +8,7 @@ use aesp_data_types::{
     keys::{Key, Role},
     member_names::Uses,
 };
-use aesp_decode::{
-    classes::Classes,
-    json::{Member, Scalar, Shape, Step},
-    prefilter::is_timestamp,
-};
+use aesp_decode::{classes::Classes, json::Scalar, prefilter::is_timestamp};
 use aesp_scan::Scan;
 use aesp_values::{postal, things};
 
@@ -96,8 +92,7 @@ impl<'d> Evidence<'d> {
     /// Passes a member of an ordinary record, or else changes nothing and returns `false`.
     #[inline]
     pub(super) fn pass(&mut self, record: &mut Scope<'d>, name: &str, value: Scalar<'_>) -> bool {
-        let is_boolean = matches!(value, Scalar::Boolean);
-        if !is_boolean {
+        if !matches!(value, Scalar::Boolean) {
             let Some(ordinary) = Name::ordinary(name) else { return false };
             if ordinary.is_field && !matches!(value, Scalar::Null) && !is_name_of_thing(record, name, value) {
                 return false;
@@ -118,7 +113,7 @@ impl<'d> Evidence<'d> {
         } else {
             return false;
         }
-        record.admit(Member { step: Step::Name(name), shape: Shape::Scalar, is_boolean });
+        record.count_member(name, false);
         self.members += 1;
         self.leaves += 1 + usize::from(matches!(value, Scalar::Number | Scalar::String(_)));
         true
@@ -149,7 +144,8 @@ impl<'d> Evidence<'d> {
             || details::is_expiry(name, text)
             || (self.detector.remembered.is_some()
                 && (aesp_values::names::is_caseless(text) || postal::is_postcode(text)))
-            || (!ordinary.is_field
+            || (classes.has(Classes::CAPITAL.and(Classes::FOLDING))
+                && !ordinary.is_field
                 && unlisted::may_be_name(text)
                 && (self.detector.remembered.is_some() || unlisted::says_name(name)));
         if needs_judging {

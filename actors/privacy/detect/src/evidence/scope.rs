@@ -300,17 +300,22 @@ impl<'d> Scope<'d> {
             && is_row_label(member.name(), self.key)
     }
 
-    /// Notes a member, and returns its place if it is an entry that may be a record of its own.
     #[inline(always)]
-    pub(super) fn admit(&mut self, member: Member<'_>) -> Option<usize> {
-        let index = index(member.step).or_else(|| self.has_row_label(member).then_some(self.length));
+    pub(super) fn count_member(&mut self, name: &str, is_item: bool) {
         if self.holds == Holds::Nothing {
-            self.outline.first_name = HASHER.hash_one(member.name());
+            self.outline.first_name = HASHER.hash_one(name);
         }
         if self.holds != Holds::Members {
-            self.holds = if index.is_some() { Holds::Items } else { Holds::Members };
+            self.holds = if is_item { Holds::Items } else { Holds::Members };
         }
         self.length += 1;
+    }
+
+    /// Notes a member with its [`index`], and returns its place if it is an entry that may be a record of its own.
+    #[inline(always)]
+    fn admit(&mut self, member: Member<'_>, index: Option<usize>) -> Option<usize> {
+        let index = index.or_else(|| self.has_row_label(member).then_some(self.length));
+        self.count_member(member.name(), index.is_some());
         let is_scalar = member.shape == Shape::Scalar;
         let is_cell = match self.table {
             Table::None => is_scalar && self.position.is_some(),
@@ -347,7 +352,8 @@ impl<'d> Evidence<'d> {
     /// Fills the empty scope of a member.
     pub(super) fn open(&mut self, scope: &mut Scope<'d>, outer: &mut Scope<'d>, member: &Member<'_>) {
         scope.declared = outer.declared;
-        scope.position = outer.admit(*member);
+        let index = index(member.step);
+        scope.position = outer.admit(*member, index);
         scope.first_doubt = self.doubts.waiting();
         scope.marks_before = self.marks;
         if member.is_boolean {
@@ -358,7 +364,7 @@ impl<'d> Evidence<'d> {
         if self.detector.rules.tenant.is_some() && !outer.is_text {
             scope.listed = self.listed_keys(outer);
         }
-        self.name(scope, outer, *member);
+        self.name(scope, outer, *member, index);
         if !self.labels.is_empty() {
             self.apply_labels(scope, outer, *member);
         }
@@ -405,9 +411,9 @@ impl<'d> Evidence<'d> {
 
     /// Gives a member the key that its name or its container says.
     #[inline]
-    fn name(&self, scope: &mut Scope<'d>, outer: &Scope<'d>, member: Member<'_>) {
+    fn name(&self, scope: &mut Scope<'d>, outer: &Scope<'d>, member: Member<'_>, index: Option<usize>) {
         let row = if scope.position.is_some() && outer.has_row_label(member) { scope.position } else { None };
-        if let Some(index) = index(member.step).or(row) {
+        if let Some(index) = index.or(row) {
             scope.source = Source::Container;
             scope.has_plain_name = row.is_none() && names::is_id_or_day(member.name());
             // The lines of a log have columns in common, and two tables don't.

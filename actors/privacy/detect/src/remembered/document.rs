@@ -16,7 +16,7 @@ use crate::DataType;
 const KEY: HashKey = HashKey([0; 16]);
 
 impl Remembered {
-    pub(crate) fn of_document(values: &[(&Arc<DataType>, String)]) -> Option<Self> {
+    pub(crate) fn of_document(values: &[(&Arc<DataType>, String)]) -> Option<Box<Self>> {
         if values.is_empty() {
             return None;
         }
@@ -41,7 +41,7 @@ impl Remembered {
             }
         }
         index.sketches = Some(sketches);
-        (!index.exact.is_empty()).then(|| Self { key: KEY, index: RwLock::new(index) })
+        (!index.exact.is_empty()).then(|| Box::new(Self { key: KEY, index: RwLock::new(index) }))
     }
 
     /// Returns the fewest letters and digits that a text with one of a document's values has.
