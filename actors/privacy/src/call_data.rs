@@ -1,5 +1,6 @@
 //! The personal data of one call: masks its documents, and collects what has to be stored and recorded. Pure.
 
+mod allowed;
 mod error_parts;
 mod layers;
 mod masking;
@@ -17,6 +18,7 @@ use aesp_storage::TenantKeys;
 use data_encoding::HEXLOWER;
 use serde_json::Value;
 
+use self::allowed::AllowedIdentifiers;
 use crate::{
     Action, Direction, LookUp, Report, Restored, Rules,
     hidden::Hidden,
@@ -124,6 +126,7 @@ pub struct CallData {
     /// The parts of those values, with their types, while an error is masked.
     pub(crate) parts: HashMap<String, Arc<DataType>>,
     unmasked: Unmasked,
+    allowed: AllowedIdentifiers,
 }
 
 impl CallData {
@@ -149,6 +152,7 @@ impl CallData {
             plain_spellings: HashMap::new(),
             parts: HashMap::new(),
             unmasked: Unmasked::default(),
+            allowed: AllowedIdentifiers::default(),
         }
     }
 
@@ -263,6 +267,7 @@ impl CallData {
         let is_protected = |value: &str| self.restored.contains_key(value) || self.parts.contains_key(value);
         let allowed = list.apply(json, findings, is_protected);
         self.unmasked.begin(&list, &allowed);
+        self.allowed = AllowedIdentifiers::new(json, allowed, findings);
     }
 
     fn token(&mut self, raw: &[u8], finding: &Finding, slot: Option<Slot>, mut owners: Ownership) -> String {

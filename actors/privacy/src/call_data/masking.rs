@@ -8,6 +8,7 @@ use aesp_proto::{Error, ErrorCode};
 
 use super::{
     CallData, MAX_TOKEN_VALUE_BYTES, Plan,
+    allowed::with_allowed,
     layers::{Layers, action_of},
     restoring::Restoring,
 };
@@ -43,11 +44,13 @@ impl CallData {
     /// `POLICY_VIOLATION` if the plan refuses a type that is there, or past the limit of tokens or of hidden values.
     /// `INVALID_REQUEST` if the value behind a token can't be written in the token's place.
     pub fn mask(&mut self, raw: &[u8], findings: &[Finding], plan: Plan<'_>) -> Result<Vec<u8>, Error> {
-        let scanned = as_scanned(raw, findings);
+        let allowed = self.allowed.take_for(raw);
+        let all = with_allowed(findings, &allowed);
+        let scanned = as_scanned(raw, &all);
         let has_names = findings.iter().any(|finding| finding.place == Place::Name);
         let mut document = Document {
             plan,
-            owners: self.owners_of(scanned, findings, plan.direction),
+            owners: self.owners_of(scanned, &all, plan.direction),
             captured_end: bytes_behind(findings, VALUE_BYTES),
             structure: if has_names { declared_names(plan.schema) } else { HashSet::new() },
             received: BTreeSet::new(),
@@ -86,6 +89,8 @@ impl CallData {
         for (finding, action) in &layers.others {
             self.note(&mut document, finding, *action);
         }
+        let shown = allowed.iter().flat_map(|identifier| document.owners.of(identifier).owners);
+        document.received.extend(shown.map(|owner| (owner, plan.direction, Action::Record)));
         if plan.enforce
             && let Some(refusal) = self.why_refused(document.refused, plan.direction)
         {

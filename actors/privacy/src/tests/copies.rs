@@ -195,3 +195,31 @@ async fn another_name_beside_her_number_is_not_reported_as_hers() {
         assert_eq!(fixture.erase(ADA).await.unwrap().still_reversible, [one("PERSON", reason)]);
     }
 }
+
+#[tokio::test]
+async fn an_allowed_address_still_links_its_record() {
+    let fixture = Fixture::new().await;
+    let rules = json!({ "presets": ["gdpr"], "allow": [{ "patterns": [r"\S+@example\.org"] }] });
+    let rules = Rules::read(&rules.to_string()).unwrap();
+    let records = json!([{ "last_name": "Byron", "email": ADA }, { "last_name": "Yeoman", "email": "bob@example.org" }]);
+    let json = bytes::Bytes::from(records.to_string());
+    let mut data = fixture.call(SESSION).await;
+    let findings = fixture.privacy.scan(&rules, &mut data, &json, None).await.unwrap();
+    let actions = BTreeMap::from([("PERSON".to_owned(), Action::Tokenize)]);
+    let restore = HashMap::new();
+    let plan = Plan {
+        direction: Direction::Results,
+        actions: &actions,
+        enforce: true,
+        schema: None,
+        restore: &restore,
+    };
+    let tokens = parsed(&data.mask(&json, &findings, plan).unwrap());
+    let outcome = fixture.keep(&mut data).await;
+    assert_eq!(tokens[0]["email"], ADA);
+
+    fixture.erase(ADA).await.unwrap();
+    assert!(!fixture.reverses(SESSION, &tokens[0]["last_name"]).await);
+    assert!(fixture.reverses(SESSION, &tokens[1]["last_name"]).await);
+    assert!(!fixture.opens(&outcome).await);
+}
