@@ -4,6 +4,7 @@
 //! A [`Scan`] applies [`Rules`] and leaves [`Hit`]s. It knows nothing of documents and records; `aesp_detect` judges those.
 
 mod addresses;
+mod card_details;
 mod credentials;
 mod error;
 mod hit;

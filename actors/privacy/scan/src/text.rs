@@ -233,6 +233,9 @@ impl<'d, 't> Scan<'d, 't> {
                 {
                     self.push(start, end, rule, rule.row.confidence, Basis::Form);
                     next = next.max(end);
+                    if rule.row.name == "CREDIT_CARD" {
+                        self.card_details(end);
+                    }
                 }
             }
         }

@@ -203,7 +203,7 @@ pub(super) static ROWS: &[Row] = &[
         .examples(&["MR No: «00448812»", "MR No: 12345"]),
     row("HEALTH_INSURANCE_ID", "a health insurance number", HEALTH).shape(ANY_NUMBER).check(is_long)
         .named("health insurance|health plan id|health plan number|insurance id|insurance member id|medicaid|medicaid id|health card|ehic|versichertennummer")
-        .weak_fields("insurance number|insurance no|insurance num|insurance nr|insurance policy number|insurance policy no")
+        .weak_fields("ins id|ins no|ins number|insurance number|insurance no|insurance num|insurance nr|insurance policy number|insurance policy no")
         .examples(&["insurance_id=«XYZ123456789»", "health insurance for 2025"]),
     // A number of digits alone is more likely a row's.
     row("HEALTH_INSURANCE_ID", "", HEALTH).shape(ANY_NUMBER).check(|value| is_long(value) && value.contains(char::is_alphabetic))

@@ -126,6 +126,10 @@ impl<'d> Items<'d> {
             // Python's database drivers describe a column by a tuple that begins with its name.
             self.labels.push(item.label.take().or_else(|| first_cell.cloned()).unwrap_or_default());
         }
+        // A call's options are no row: `getByRole("button", { name: "Delete User" })`.
+        if item.has_literal && item.items.has_container {
+            return;
+        }
         let Some(first_cell) = first_cell else { return };
         self.pairs.extend(item.items.pair());
         if self.short_rows.len() <= short_forms::MAX_ROWS {

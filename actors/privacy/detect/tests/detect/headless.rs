@@ -126,3 +126,11 @@ fn merged_headings_above_a_header_are_no_row() {
         ",Guest,,Emergency contact,\nRoom,First,Last,Name,Phone\n1,«PERSON Ann»,«PERSON Trewin»,«PERSON Bob Quist»,«PHONE_NUMBER 020 7946 0958»\n2,«PERSON Eve»,«PERSON Plumb»,«PERSON Oderic Quast»,«PHONE_NUMBER 020 7946 0959»\n",
     ]);
 }
+
+#[test]
+fn a_town_follows_its_street_also_without_a_postcode() {
+    check_texts(&[
+        "1,«PERSON Ann Trewin»,«EMAIL_ADDRESS a@x.de»,«LOCATION 4 Mill Lane»,«LOCATION Madison»\n2,«PERSON Bob Quist»,«EMAIL_ADDRESS b@x.de»,«LOCATION 5 Mill Lane»,«LOCATION Sun Prairie»\n",
+        "1,«PERSON Ann Trewin»,«EMAIL_ADDRESS a@x.de»,«LOCATION 4 Mill Lane»,Active\n2,«PERSON Bob Quist»,«EMAIL_ADDRESS b@x.de»,«LOCATION 5 Mill Lane»,Closed\n",
+    ]);
+}

@@ -425,3 +425,10 @@ fn a_variable_in_a_message_and_an_input_mask_are_no_values() {
         "const masks = { phone: \"+1 (___) ___-____\" };",
     ]);
 }
+
+#[test]
+fn the_options_of_two_calls_are_no_table() {
+    check_texts(&[
+        "await page.getByRole(\"menuitem\", { name: \"Delete User\" }).click()\nawait page.getByRole(\"button\", { name: \"Cancel\" }).click()\n",
+    ]);
+}

@@ -13,7 +13,7 @@ fn a_first_diff_hides_rare_names_phone_numbers_and_passwords() {
         "@@ -3,2 +3,3 @@\n «PERSON Ysolde»,«PERSON Nance»,«DATE_OF_BIRTH 1981-04-12»,«PHONE_NUMBER 07700900452»,«PASSWORD Kx2trew22»\n \
          «PERSON Hedra»,«PERSON Trew»,«DATE_OF_BIRTH 1981-04-13»,«PHONE_NUMBER 07700900453»,«PASSWORD sunflower»\n\
          +«PERSON Jowan»,«PERSON Penhale»,«DATE_OF_BIRTH 1993-05-05»,«PHONE_NUMBER 07700900463»,«PASSWORD Qm4xx81Lp»\n",
-        "«PERSON Jowan»,«PERSON Carlyon»,«LOCATION 4 Mill Rd»,Penryn,«PASSWORD Hq82mmZp»\n«PERSON Hedra»,«PERSON Trew»,«LOCATION 6 Ash Road»,Newlyn,«PASSWORD Zq7pw22aa»\n",
+        "«PERSON Jowan»,«PERSON Carlyon»,«LOCATION 4 Mill Rd»,«LOCATION Penryn»,«PASSWORD Hq82mmZp»\n«PERSON Hedra»,«PERSON Trew»,«LOCATION 6 Ash Road»,«LOCATION Newlyn»,«PASSWORD Zq7pw22aa»\n",
         "@@ -9 +9 @@\n | «PERSON Hedra Angove» | «DATE_OF_BIRTH 1981-04-12» | «PHONE_NUMBER 07700900452» |\n\
          +| «PERSON Jowan Trew» | «DATE_OF_BIRTH 1979-01-02» | «PHONE_NUMBER 07700900453» |\n",
         "INSERT INTO t VALUES (1,'«PERSON Jowan»','«PERSON Nance»','«DATE_OF_BIRTH 1981-04-12»'),(2,'«PERSON Hedra»','«PERSON Trew»','«DATE_OF_BIRTH 1979-01-02»');\n",

@@ -85,3 +85,15 @@ fn a_street_in_a_log_may_begin_with_its_kind() {
         "INFO Address=«LOCATION ul. Długa 5» status=ok",
     ]);
 }
+
+#[test]
+fn a_cards_details_follow_its_number_and_a_phone_ends_at_another_label() {
+    check_texts(&[
+        "Card: «CREDIT_CARD 4111 1111 1111 1111» «CARD_EXPIRY 12/29» «CARD_SECURITY_CODE 737»",
+        "«CREDIT_CARD 4111111111111111»|«CARD_EXPIRY 12|2029»|«CARD_SECURITY_CODE 737»",
+        "Paid with «CREDIT_CARD 4111111111111111» (exp. «CARD_EXPIRY 01/2030»).",
+        "«CREDIT_CARD 4111111111111111» 03/24/2025 100.00",
+        "phone: «PHONE_NUMBER 415-555-0132», SSN «US_SSN 536-90-4399»",
+        "phone=«PHONE_NUMBER 415-555-0132» order 2026-0001-77",
+    ]);
+}

@@ -1,6 +1,6 @@
 //! Finds each value of a field's shape in a value that may list several.
 
-use std::ops::Range;
+use std::{ops::Range, sync::Arc};
 
 use aesp_data_types::rule::Rule;
 use aesp_values::{masks::is_masked, plausible};
@@ -80,6 +80,9 @@ impl<'d> Scan<'d, '_> {
         while let Some(number) = self.next_digits(rule, searched..rest.end.min(last_end + FIELD_BYTES)) {
             searched = number.end;
             let digits = &self.text[number.clone()];
+            if self.has_other_label(last_end..number.start) {
+                break;
+            }
             let is_item = follows_number && is_separator(&self.text[last_end..number.start]);
             if plausible::phone(digits) || (is_item && !plausible::is_date(digits) && !digits.contains('.')) {
                 last_end = number.end;
@@ -93,6 +96,15 @@ impl<'d> Scan<'d, '_> {
                 self.push(number.start, number.end, rule, BY_KEY, basis);
             }
         }
+    }
+
+    /// Returns whether the words before a number give it another type, or make it a serial number: `, SSN `, ` order `.
+    fn has_other_label(&self, gap: Range<usize>) -> bool {
+        let key = self.rules.keys.read(self.text[gap].trim_matches([' ', ',', ':', '#']).as_bytes());
+        let is_other = |rule: &Arc<Rule>| {
+            rule.data_type.identifies && !["PHONE_NUMBER", "EMAIL_ADDRESS"].contains(&rule.row.name)
+        };
+        key.is_serial() || key.rules.first().is_some_and(is_other)
     }
 
     /// Returns the first match of an anchored shape that begins at any digit, plus or bracket.

@@ -2,7 +2,7 @@
 
 use std::ops::Range;
 
-use aesp_values::{plausible, postal};
+use aesp_values::{everyday, plausible, postal};
 
 use super::{Cell, Table};
 
@@ -44,10 +44,24 @@ impl Table<'_> {
         };
         let later = street + 1..self.width().min(street + MAX_BETWEEN + 2);
         let postcode = later.into_iter().find(|column| self.has_mostly(*column, postal::is_postcode));
-        let Some(last) = postcode else { return AddressColumns::default() };
+        let Some(last) = postcode else { return self.street_and_town(street) };
         let is_town_last =
             last == street + 1 && last + 1 < self.width() && self.has_mostly(last + 1, may_be_town);
         AddressColumns { columns: street..last + 1 + usize::from(is_town_last), postcode }
+    }
+
+    /// Without a postcode, only the words right after a street of a usual form are its town.
+    fn street_and_town(&self, street: usize) -> AddressColumns {
+        let is_town = |value: &str| {
+            may_be_town(value)
+                && !plausible::has_digit(value)
+                && !everyday::is_common_word(value)
+                && !everyday::is_ordinary_phrase(value)
+        };
+        let has_town = street + 1 < self.width()
+            && self.has_usual_streets(street)
+            && self.has_mostly(street + 1, is_town);
+        AddressColumns { columns: if has_town { street..street + 2 } else { 0..0 }, postcode: None }
     }
 
     /// Returns whether streets of a usual form, with their postcodes, show addresses without a name beside them.
