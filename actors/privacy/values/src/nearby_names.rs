@@ -159,7 +159,11 @@ pub fn names_near(text: &str, address: Range<usize>) -> Vec<Range<usize>> {
             let is_next_line = |(end, margin): (&str, &str)| {
                 end.trim_ascii().is_empty() && margins::content(margin, true).is_empty()
             };
-            LEADS.contains(&gap) || is_address_label(gap) || gap.split_once('\n').is_some_and(is_next_line)
+            let is_in_sentence = gap == "," && text[..address.start].ends_with(' ');
+            LEADS.contains(&gap)
+                || is_in_sentence
+                || is_address_label(gap)
+                || gap.split_once('\n').is_some_and(is_next_line)
         } else {
             TRAILS.contains(&text[address.end..name.start].trim_matches(' '))
         }

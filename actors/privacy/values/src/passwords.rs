@@ -191,7 +191,7 @@ pub fn is_in_variable(key: &str, value: &Leaf<'_>) -> bool {
         && !key.contains(char::is_lowercase)
         && value.form() == Form::Data
         && value.text.len() >= "changeit".len()
-        && value.text.bytes().all(|byte| byte.is_ascii_alphanumeric())
+        && value.text.bytes().all(|byte| byte.is_ascii_alphanumeric() || b"_-".contains(&byte))
         && plausible::password(value.text)
 }
 

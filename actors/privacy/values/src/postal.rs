@@ -11,7 +11,7 @@ use regex::bytes::Regex;
 
 pub use self::{
     addressees::addressee,
-    blocks::{AddressedBlock, addressed_blocks, addressed_blocks_in_html, block_below},
+    blocks::{AddressedBlock, addressed_blocks, addressed_blocks_in_html, after_identifier, block_below},
     spellings::{with_detached_letter, with_other_direction, with_other_ending, with_other_joints},
 };
 use crate::{patterns::ascii, plausible};
@@ -214,8 +214,10 @@ pub fn leading_address(text: &str) -> Vec<Range<usize>> {
     let cuts = ends.map(|end| line[..end].trim_end_matches([' ', ',', '.', ')', '\'']));
     let addresses: Vec<_> = cuts.filter(|cut| is_address(cut)).collect();
     let has_town = |address: &&&str| {
-        address.rsplit(", ").next().is_some_and(|last| TOWN.is_match(last.as_bytes()))
-            || TOWN.is_match(address.as_bytes())
+        // A house's number of four digits would read as a postcode.
+        let rest = address.trim_start_matches(|sign: char| sign.is_ascii_digit());
+        rest.rsplit(", ").next().is_some_and(|last| TOWN.is_match(last.as_bytes()))
+            || TOWN.is_match(rest.as_bytes())
     };
     let address = addresses.iter().find(has_town).or(addresses.first());
     Vec::from_iter(address.map(|address| start..start + address.len()))

@@ -81,3 +81,8 @@ fn words_in_capitals_are_a_password_in_an_env_file() {
         "API_KEY=YOUR_API_KEY\nAPI_TOKEN=REPLACE_WITH_TOKEN\nSECRET_KEY=APP_SECRET_KEY\n",
     ]);
 }
+
+#[test]
+fn words_with_a_sign_are_a_password_under_a_variable() {
+    check_texts(&["WIFI_PASS=«PASSWORD blue_whale»\nFIRST_PASS=skip_checks\n"]);
+}

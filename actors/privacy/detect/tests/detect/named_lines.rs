@@ -92,3 +92,16 @@ fn a_labels_list_of_names_goes_on_after_semicolons_and_bars() {
         "Customer: «PERSON Ann Trewin»; Acme Works",
     ]);
 }
+
+#[test]
+fn an_address_may_follow_a_phone_number_or_a_mail_address() {
+    check_texts(&[
+        "Kind regards\n«PERSON Sarah Carlyon»\n«PHONE_NUMBER +44 7700 900322»\n«LOCATION 14 Quarry Road»\n«LOCATION Bude EX23 8BB»",
+        "«PERSON Sarah Carlyon»\nHead of Sales\nPhone: «PHONE_NUMBER (415) 555-0132»\nEmail: «EMAIL_ADDRESS sc@x.com»\n«LOCATION 1600 Oak Avenue»\n«LOCATION Springfield, IL 62704»",
+        "Kind regards\n«PERSON Sarah Penhale»\n«PHONE_NUMBER 07700 900321»\n«LOCATION 12 Quarry Road»\n«LOCATION EX1 1AA»",
+        "1. «PERSON Sarah Oldenkamp» - «EMAIL_ADDRESS s@example.org» - «LOCATION 12 Larch Road, Exeter EX1 1AA»\n",
+        "«PERSON Sarah Oldenkamp», «PHONE_NUMBER 020 7946 0958», «LOCATION 1600 Oak Avenue, Springfield, IL 62704»",
+        "Ask «PERSON Sarah Oldenkamp», «EMAIL_ADDRESS s7@x.de», who lives at «LOCATION 1600 Oak Avenue, Springfield, IL 62704» now",
+        "Write to «EMAIL_ADDRESS info@example.org» - 12 Larch Road, Exeter EX1 1AA",
+    ]);
+}

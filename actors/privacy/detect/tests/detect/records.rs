@@ -312,3 +312,10 @@ fn the_only_person_in_a_records_strings_is_its_own() {
     ];
     check(&cases, str::to_owned);
 }
+
+#[test]
+fn a_sections_name_is_in_its_record() {
+    let text = "[aoldenkamp]\nname = Ann Oldenkamp\nemail = l1@x.org\n\n[bquennell]\nname = Bob Quennell\nemail = l2@x.org\n";
+    let yaml = "AOldenkamp:\n  name: Ann Oldenkamp\n  email: l1@x.org\nBQuennell:\n  name: Bob Quennell\n  email: l2@x.org\n";
+    check(&[(text, "aaabbb"), (yaml, "aaabbb")], |text| json!(text).to_string());
+}

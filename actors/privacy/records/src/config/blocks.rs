@@ -18,6 +18,8 @@ struct Block<'t> {
     is_row: bool,
     /// How many containers are open around it.
     depth: usize,
+    /// Where the line with its key begins, until its first record has begun there.
+    heading: Option<usize>,
     record: Option<Record<'t>>,
 }
 
@@ -333,14 +335,17 @@ impl<'t, 'r> Blocks<'t, 'r> {
             is_list,
             is_row: false,
             depth: self.records.depth(),
+            heading: None,
             record: None,
         }
     }
 
-    fn push(&mut self, block: Block<'t>, start: usize) {
+    fn push(&mut self, mut block: Block<'t>, start: usize) {
         if block.is_list {
             let key = if block.is_row { None } else { block.key.clone() };
             self.records.open(key, Container::List, start);
+        } else {
+            block.heading = Some(start);
         }
         self.end = self.end.max(start);
         self.stack.push(block);
@@ -363,7 +368,7 @@ impl<'t, 'r> Blocks<'t, 'r> {
         let block = self.stack.last_mut().expect("the outermost block was just added");
         block.record.get_or_insert_with(|| {
             let key = if block.is_list { None } else { block.key.clone() };
-            self.records.open(key, Container::Record, start);
+            self.records.open(key, Container::Record, block.heading.take().unwrap_or(start));
             self.end = self.end.max(start);
             Record { indent: line.indent, bullet: line.is_item.then_some(line.indent), ..Record::default() }
         })

@@ -5,16 +5,24 @@ use std::{ops::Range, sync::LazyLock};
 use aesp_records::is_among;
 use regex::bytes::Regex;
 
-use super::{MAX_BYTES, TOWN, ends_with_house, is_address, is_house, may_be_line};
+use super::{MAX_BYTES, TOWN, ends_with_house, is_address, is_house, leading_address, may_be_line};
 use crate::{given_names, margins, named_lines::is_closing, names, patterns::ascii, places, plausible};
 
 const MAX_BLOCK_LINES: usize = 6;
+/// How many lines with a phone number or a mail address may stand above an address.
+const MAX_CONTACT_LINES: usize = 4;
 const MAX_NAME_BYTES: usize = 48;
 /// What a CV or a letterhead puts between an address and a phone number.
 const DETAIL_SEPARATORS: [&str; 3] = [" | ", " · ", " • "];
 /// What stands between a street and its town in one line.
 const TOWN_SEPARATORS: [&str; 7] = [", ", " - ", " – ", " — ", " · ", " • ", " / "];
 
+/// A line with only a phone number, a mail address or a website, perhaps after a label.
+static CONTACT: LazyLock<Regex> = LazyLock::new(|| {
+    ascii(
+        r"^(?:(?i:tel(?:ephone|efon)?|phone|mobile?|mob|cell|direct|fax|e-?mail|web|[tmpefw])[.:]{0,2} +)?(?:[+(]?\d[\d ()./-]{7,20}\d|[^ @]+@[^ @]+|www\.[^ ]+)\s*$",
+    )
+});
 static LINE_BREAK: LazyLock<Regex> = LazyLock::new(|| ascii(r"(?i:<br ?/?>)(?:\r?\n)?|\n"));
 
 /// Returns the lines of the address below a value that ends its line at `end`, up to the last with a street or a postcode.
@@ -28,9 +36,16 @@ pub fn block_below(text: &str, end: usize) -> Vec<Range<usize>> {
     let is_diff = before.rsplit_once('\n').is_some_and(|(_, own)| own.starts_with(['+', '-', ' ']));
     let mut block = Vec::new();
     let mut confirmed = 0;
-    for line in lines.take(MAX_BLOCK_LINES) {
+    let mut contacts = 0;
+    for line in lines {
         let (line, after_element) = line.split_once("</").unwrap_or((line, ""));
         let whole = margins::content(line, is_diff);
+        if confirmed == 0 && contacts < MAX_CONTACT_LINES && after_element.is_empty() && is_contact(whole) {
+            contacts += 1;
+            // What stood above it is a job or a firm.
+            block.clear();
+            continue;
+        }
         let content = address_among_details(whole);
         let has_details = content.len() < whole.len();
         let start = content.as_ptr().addr() - text.as_ptr().addr();
@@ -42,12 +57,26 @@ pub fn block_below(text: &str, end: usize) -> Vec<Range<usize>> {
         if is_address(content) || has_street_and_town(content) || TOWN.is_match(content.as_bytes()) {
             confirmed = block.len();
         }
-        if !after_element.is_empty() || has_details {
+        if !after_element.is_empty() || has_details || block.len() == MAX_BLOCK_LINES {
             break;
         }
     }
     block.truncate(confirmed);
     block
+}
+
+fn is_contact(line: &str) -> bool {
+    line.len() <= MAX_BYTES && CONTACT.is_match(line.as_bytes())
+}
+
+/// Returns the street and the town that follow an identifier, which ends at `end`, in its line: `…@example.org - 12 Fore St, Truro TR1 2AB`.
+pub fn after_identifier(text: &str, end: usize) -> Option<Range<usize>> {
+    let rest = text[end..].strip_prefix([')', '>']).unwrap_or(&text[end..]);
+    let rest =
+        TOWN_SEPARATORS.iter().chain(&["; ", " | "]).find_map(|separator| rest.strip_prefix(separator))?;
+    let line = rest[..rest.floor_char_boundary(MAX_BYTES)].lines().next()?;
+    let start = text.len() - rest.len();
+    leading_address(line).pop().map(|span| start + span.start..start + span.end)
 }
 
 /// Returns whether a line is a house in a street of any name, and a town with its postcode: `Am Deich 3, 26721 Emden`.
