@@ -18,6 +18,7 @@ mod enclosing;
 mod folded_lines;
 mod goods;
 mod headless;
+mod homes;
 mod listed_keys;
 mod listed_lines;
 mod maps;

@@ -13,6 +13,8 @@ use crate::{
 
 /// How far from its address a name stands at most. A signature has a job and a company between them.
 const MAX_DISTANCE_BYTES: usize = 160;
+/// A name, a job and a company.
+const MAX_SIGNATURE_LINES: usize = 3;
 const MAX_NAME_WORDS: usize = 4;
 /// What ties a name to the address after it, and to the one before it.
 const LEADS: [&str; 7] = ["(", "[", "-", "–", "—", "](mailto:", "<br>"];
@@ -39,7 +41,29 @@ pub fn name_as_label(text: &str, identifier: usize) -> Option<Range<usize>> {
     is_person(name).then_some(start..start + name.len())
 }
 
-/// Returns the same in a map whose keys and values have quotes: `'Ann Trew': '020 7946 0958'`.
+/// Returns the full name with a common given name that heads a signature: `Ann Trew | Sales` above a line with her number.
+pub fn name_above(text: &str, identifier: usize) -> Option<Range<usize>> {
+    let near = text.ceil_char_boundary(identifier.saturating_sub(MAX_DISTANCE_BYTES));
+    let (above, own) = text[near..identifier].rsplit_once('\n')?;
+    // The line has at most a label, and is no sentence.
+    if own.split_whitespace().nth(1).is_some() {
+        return None;
+    }
+    let lines =
+        above.rsplit('\n').take(MAX_SIGNATURE_LINES).take_while(|line| line.contains(char::is_alphabetic));
+    let mut heads =
+        lines.filter_map(|line| margins::content(line, true).split(" | ").next()).map(str::trim_ascii);
+    let is_name = |head: &&str| {
+        named_lines::leading_person(head) == Some(*head)
+            && given_names::has_given_name(head)
+            && !named_lines::has_stand_in(head)
+    };
+    let name = heads.find(is_name)?;
+    let start = name.as_ptr().addr() - text.as_ptr().addr();
+    (start > near || near == 0).then_some(start..start + name.len())
+}
+
+/// Returns a label's name in a map whose keys and values have quotes: `'Ann Trew': '020 7946 0958'`.
 pub fn name_as_key(text: &str, identifier: usize) -> Option<Range<usize>> {
     const QUOTES: [char; 2] = ['"', '\''];
     let before = text[..identifier].strip_suffix(QUOTES)?;

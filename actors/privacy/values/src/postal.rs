@@ -2,6 +2,7 @@
 
 mod addressees;
 mod blocks;
+mod in_text;
 mod spellings;
 
 use std::{ops::Range, sync::LazyLock};
@@ -12,6 +13,7 @@ use regex::bytes::Regex;
 pub use self::{
     addressees::addressee,
     blocks::{AddressedBlock, addressed_blocks, addressed_blocks_in_html, after_identifier, block_below},
+    in_text::in_text,
     spellings::{with_detached_letter, with_other_direction, with_other_ending, with_other_joints},
 };
 use crate::{patterns::ascii, plausible};
@@ -25,7 +27,7 @@ const MAX_LINE_WORDS: usize = 9;
 static STREET: LazyLock<Regex> = LazyLock::new(|| {
     ascii(
         r"(?x)^(?:
-        \d{1,5}[A-Za-z]?(?:-\d{1,4})?\ (?:[A-Z0-9][^\ ]*\ ){1,4}
+        \d{1,5}[A-Za-z]?(?:[-/]\d{1,4})?\ (?:[A-Z0-9][^\ ]*\ ){1,4}
             (?i:street|st|road|rd|avenue|ave|lane|ln|boulevard|blvd|drive|dr|court|ct|place|pl|square|sq|terrace|crescent|close|way
                 |parkway|pkwy|highway|hwy|gardens|mews|yard|grove|parade|quay|wharf|circle|trail|alley|row|walk|rise)\.?(?:$|\ [A-Z0-9\#])
       | (?:[^\ \d]+\ ){0,2}[^\ \d]*

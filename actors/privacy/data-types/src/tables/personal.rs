@@ -104,7 +104,7 @@ pub(super) static ROWS: &[Row] = &[
     LOCATION.check(postal::has_house)
         .fields("residence|lives at|living at|resides at|residing at|deliver to|delivered to|ship to|shipped to|bill to|sold to")
         .examples(&["Lives at: «9 Mill Hill, Leeds»", "residence: France"]),
-    LOCATION.at("ship to |ship it to |send it to |deliver to |deliver it to |live at |lives at |living at |resides at |residing at |resident at |moved to |address is |wohnhaft in |wohnhaft: |wohnt in ").parts(postal::leading_address)
+    LOCATION.at("ship to |ship it to |send it to |deliver to |deliver it to |live at |lives at |living at |resides at |residing at |resident at |moved to |address is |address to |wohnhaft in |wohnhaft: |wohnt in ").parts(postal::leading_address)
         .examples(&["Ship to «12 Fore Street, Truro, TR1 2AB» by Friday.", "I live at «9 Ash Road». Thanks", "He resides at «12 Fore Street».", "wohnhaft in «Lindenstraße 5, 10115 Berlin».", "moved to 12 Other Files"]),
     LOCATION.check(plausible::postcode).fields("zip|zip code|zip cd|zip postal|postal code|postal cd|postcode|postcode code|postal zone|p code|eircode|pstlz").examples(&["zip=«78750»", "zip: true"]),
     // A program has routes too, and an atlas roads.

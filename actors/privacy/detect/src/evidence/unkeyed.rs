@@ -6,11 +6,9 @@ use aesp_data_types::keys::Key;
 use aesp_decode::{folding::Folded, json::Leaf, mime};
 use aesp_records::{Event, Form};
 use aesp_scan::{BY_KEY, Basis, Hit, rule_names};
-use aesp_values::{
-    diffs, ldif, mailbox::is_role_address, named_lines, passwords, postal, settings, speakers,
-};
+use aesp_values::{diffs, ldif, named_lines, passwords, postal, settings, speakers};
 
-use super::{Evidence, addressees, headless};
+use super::{Evidence, addressees, headless, homes};
 use crate::{Error, parts::Part};
 
 /// The confidence of a name that only its line's place gives away.
@@ -33,19 +31,16 @@ impl<'d> Evidence<'d> {
             self.read_hunks(string);
             self.add_found("PERSON", BY_KEY, ldif::encoded_names(text));
         }
+        let ends = value_ends(events);
+        let homes = homes::find(text, identifiers, &ends);
+        self.add_found("LOCATION", headless::CONFIDENCE, homes.lines);
+        self.add_found("PERSON", addressees::CONFIDENCE, homes.names);
         if !identifiers.is_empty() {
             self.add_found("PERSON", addressees::CONFIDENCE, addressees::names(text, events, identifiers));
             for entry in addressees::listed(text, identifiers) {
                 self.parts.push(Part::line(string.in_input(entry.name.start)..string.in_input(entry.end)));
                 self.add_found("PERSON", addressees::CONFIDENCE, [entry.name]);
             }
-            let ends = value_ends(events);
-            let is_in_prose = |hit: &&Hit<'_>| ends.binary_search(&hit.end).is_err();
-            let is_personal =
-                |hit: &&Hit<'_>| hit.is_personal(text) && !is_role_address(&text[hit.start..hit.end]);
-            let contacts = identifiers.iter().filter(is_in_prose).filter(is_personal);
-            let addresses = contacts.filter_map(|hit| postal::after_identifier(text, hit.end));
-            self.add_found("LOCATION", headless::CONFIDENCE, addresses);
             let passwords = identifiers.iter().filter_map(|login| {
                 let end = ends.get(ends.partition_point(|end| *end <= login.end + " / ".len()));
                 password_after(&text[..end.copied().unwrap_or(text.len())], login)

@@ -105,3 +105,16 @@ fn an_address_may_follow_a_phone_number_or_a_mail_address() {
         "Write to «EMAIL_ADDRESS info@example.org» - 12 Larch Road, Exeter EX1 1AA",
     ]);
 }
+
+#[test]
+fn a_whole_address_near_a_person_is_hers() {
+    check_texts(&[
+        "«PERSON Sarah Jones» <«EMAIL_ADDRESS sj@x.de»>\n«LOCATION 4 Mill Lane»\n«LOCATION Leeds LS1 4AB»",
+        "«PERSON Sarah Jones» | Head of Sales\n«EMAIL_ADDRESS s7@x.de» | «PHONE_NUMBER 020 7946 0958»\n«LOCATION 4 Mill Lane, Leeds LS1 4AB»",
+        "«PERSON Sarah Jones»\nM: «PHONE_NUMBER 07700 900321» | E: «EMAIL_ADDRESS s7@x.de»\nA: «LOCATION 4 Mill Lane, Leeds LS1 4AB»",
+        "Delivery attempted at «LOCATION 12/34 George Street, Sydney NSW 2000» for «EMAIL_ADDRESS sj@x.de»",
+        "«PERSON Sarah Jones» - «LOCATION 4 Mill Lane, Leeds LS1 4AB»\n«PERSON Anna Müller», «LOCATION Lindenallee 14, 50668 Köln»\n",
+        "Written by «EMAIL_ADDRESS sj@x.de».\n\nIf not, write to the Foundation, 51 Franklin Street, Fifth Floor, Boston, MA 02110-1301.\n",
+        "Visit us at 4 Mill Lane, Leeds LS1 4AB\nor write to «EMAIL_ADDRESS info@x.de».\n",
+    ]);
+}
