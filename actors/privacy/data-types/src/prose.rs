@@ -138,7 +138,15 @@ fn phrase<'t>(rule: &Rule, text: &'t str) -> &'t str {
         let end = text.find(|sign| ends(sign) && sign != ',').unwrap_or(text.len());
         return if rule.row.shape.is_empty() { date(&text[..end]) } else { &text[..end] };
     }
-    let (mut value, rest) = text.split_at(text.find(ends).unwrap_or(text.len()));
+    // The reader has ended an address at the next key, so what is left is like `Flat No: 12`.
+    let is_before_number = |at: usize| {
+        let number = text[at..].strip_prefix(':').map(|rest| rest.trim_start_matches(' '));
+        is_address
+            && text[..at].ends_with(char::is_alphabetic)
+            && number.is_some_and(|number| number.starts_with(char::is_numeric))
+    };
+    let end = text.match_indices(ends).map(|(at, _)| at).find(|at| !is_before_number(*at));
+    let (mut value, rest) = text.split_at(end.unwrap_or(text.len()));
     if rest.starts_with([':', '=']) {
         // The last words are the next key.
         value = value.rsplit_once(',').or(value.rsplit_once(' ')).map_or(value, |(value, _)| value);

@@ -13,7 +13,7 @@ use crate::{Finding, qualifier::hash};
 
 /// Words of keys that say what a value is, and nothing about whose it is.
 const PLAIN_WORDS: &str = "first last middle full given family maiden display legal preferred name surname forename firstname lastname \
-    fullname fn e mail email phone phones telephone tel mobile cell fax home work number no nr id code date of birth birthdate birthday dob \
+    fullname fn e mail email emails phone phones telephone tel mobile cell fax home work number no nr id code date of birth birthdate birthday dob \
     bday born geboren seen address addresses street line city town postal post postcode zip zipcode house card cards credit iban bank account ip ssn social security \
     national tax passport vorname nachname geburtsdatum telefon adresse anschrift strasse straße plz ort voornaam achternaam naam \
     geboortedatum telefoon adres nom prenom prénom de naissance téléphone nombre apellido apellidos fecha nacimiento correo telefono teléfono";

@@ -12,6 +12,7 @@ mod entries;
 mod expressions;
 mod file;
 mod heads;
+mod house_numbers;
 mod inline;
 mod lines;
 mod markup;

@@ -117,3 +117,17 @@ async fn the_rest_of_an_order_with_two_parties_is_erased_with_either() {
         assert!(fixture.reverses(SESSION, &tokens[1]["billing_address"]["street"]).await, "{hers}");
     }
 }
+
+#[tokio::test]
+async fn each_item_of_a_flattened_list_is_erased_alone() {
+    let fixture = Fixture::new().await;
+    let flattened = json!({
+        "users.0.name": "Sarah Polglase", "users.0.email": "fa@example.org", "users.0.dob": "1980-02-03",
+        "users.1.name": "David Nankervis", "users.1.email": "fb@example.org", "users.1.dob": "1971-04-05",
+    });
+    let tokens = fixture.tokenized(SESSION, &flattened).await;
+    fixture.erase("fa@example.org").await.unwrap();
+    for (key, token) in tokens.as_object().unwrap() {
+        assert_eq!(fixture.reverses(SESSION, token).await, key.starts_with("users.1"), "{key}");
+    }
+}

@@ -16,7 +16,7 @@ pub static TRANSLATIONS: &[(&str, &str)] = &[
         nome da mãe|nome do pai|nome mãe|nome pai|nome social|imię ojca|imię matki|nombre de la madre|nombre del padre"),
     ("name", "nom|nombre|nome|naam|namn|navn|nimi|jméno|név|nume|όνομα|ad|adı|isim|имя|ім'я|名|名前|성"),
     ("nickname", "Spitzname|surnom|apodo|soprannome|bijnaam|pseudonim|ニックネーム|昵称|暱稱|닉네임"),
-    ("date of birth", "Geburtsdatum|Geburtsdat.|Geburtstag|geboortedag|bursdag|Geb.-Datum|Geb.-Dat.|geboren|geboren am|date de naissance|date naissance|né le|née le|né(e) le|\
+    ("date of birth", "Geburtsdatum|Geburtsdatum/-ort|Geburtsdatum und -ort|Geburtsdat.|Geburtstag|geboortedag|bursdag|Geb.-Datum|Geb.-Dat.|geboren|geboren am|date de naissance|date naissance|né le|née le|né(e) le|\
         fecha de nacimiento|fecha nacimiento|fecha nac|fec nac|fec nacimiento|fch nac|dt naissance|F. nac.|fecha de nac|F. nacimiento|geb. am|geb.|date naiss|data ur.|data nasc|data de nasc|Дата рожд|Д.р.|Ημ. Γέννησης|Ημ/νία Γέννησης|\
         cumpleaños|data de nascimento|data nascimento|dt nascimento|dt nasc|nato il|nata il|data di nascita|data nascita|\
         geboortedatum|data urodzenia|födelsedatum|födelsedag|född|født|fødselsdag|syntymäpäivä|syntynyt|DDN|compleanno|verjaardag|urodziny|data de aniversário|\

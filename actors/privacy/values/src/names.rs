@@ -176,7 +176,8 @@ pub fn is_surname_under(key: &str, value: &str) -> bool {
     const KEYS: [&str; 7] = ["customer", "patient", "employee", "guest", "student", "passenger", "applicant"];
     const RELATIVES: [&str; 6] =
         ["spouse", "mother", "father", "guardian", "emergency_contact", "emergency contact"];
-    (is_among(&KEYS, key) || (is_among(&RELATIVES, key) && given_names::has_given_name(value)))
+    let may_be_given = || given_names::has_given_name(value) || !everyday::is_common_word(value);
+    (is_among(&KEYS, key) || (is_among(&RELATIVES, key) && may_be_given()))
         && plausible::present(value)
         && !is_among(&STATUSES, value)
         && value.starts_with(char::is_uppercase)

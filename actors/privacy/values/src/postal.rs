@@ -136,6 +136,14 @@ pub fn has_house(value: &str) -> bool {
     is_address(value) || (parts.clone().all(may_be_line) && (has_number || has_town))
 }
 
+/// Returns whether a value is a town, then a state or not, then a postcode: `Dayton, OH 45402`.
+pub fn is_town_with_postcode(value: &str) -> bool {
+    value.len() <= MAX_BYTES
+        && value.starts_with(char::is_uppercase)
+        && may_be_line(value)
+        && TOWN.is_match(value.as_bytes())
+}
+
 /// Returns whether a value begins with a number that may be a house's.
 #[inline]
 pub fn begins_with_house(value: &str) -> bool {

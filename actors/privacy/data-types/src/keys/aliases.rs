@@ -90,7 +90,13 @@ impl Keys {
                 let name = || self.key_of_name(alias, column).map(str::to_owned);
                 found.get(&column.to_lowercase()).cloned().or_else(own).or_else(name)
             });
-            let column = self.combined(columns.collect(), alias.is_joined);
+            let mut columns = Vec::from_iter(columns);
+            // Beside a field, a role is rather a step of its path: `meta -> 'person' ->> 'dob'`.
+            let is_role = |column: &String| self.read(column.as_bytes()).role == Role::Person;
+            if !columns.iter().all(is_role) {
+                columns.retain(|column| !is_role(column));
+            }
+            let column = self.combined(columns, alias.is_joined);
             // Each `SELECT` of a `UNION` may put another type under one name.
             let column = match (found.remove(&name), column) {
                 (Some(earlier), Some(later)) if self.differ(&earlier, &later) => {
@@ -148,8 +154,7 @@ impl Keys {
     }
 
     fn is_sensitive(&self, column: &str) -> bool {
-        let key = self.read(column.as_bytes());
-        !key.rules.is_empty() && key.role != Role::Person
+        !self.read(column.as_bytes()).rules.is_empty()
     }
 
     /// Returns whether a column has a type that its alias doesn't give.

@@ -95,7 +95,7 @@ pub(super) static ROWS: &[Row] = &[
     PERSON.check(couples::full_name_or_couple).fields(PERSONS).examples(&["Patient: «Ada Byron» came in", "To: «Ada Byron» <ada@example.org>", "author: ada", "owner: Example Corp"]),
     LOCATION.check(plausible::place).weak_fields("city|city nm|cty|cty nm|town|town nm|locality|suburb|village|hamlet|line1|line2|line3|line|house number|apartment|apt suite")
         .fields("street|street address|street name|address line|address line one|address line two|address line three|addr line|add line1|add line2|add line3|address ln|addr ln|adr line|adr ln|address1|address2|address3|addr1|addr2|addr3|po box|post office box|\
-            home city|work city|business city|office city|other city|postal city|admin area2|ship city|bill city|cust city|place of birth|city of birth|town of birth|birthplace|birth location|stras|address full|extended address")
+            home city|work city|business city|office city|other city|postal city|admin area2|ship city|bill city|cust city|place of birth|city of birth|town of birth|birthplace|birth location|city state zip|city state zip code|city st zip|stras|address full|extended address")
         .examples(&["street: «12 St. John Road, Flat 3»", "city: Paris"]),
     LOCATION.check(plausible::street).fields("address|addresses|addr|adr").examples(&["Address: «12 Mill Lane, Leeds»", "address: 0x7ffe12"]),
     LOCATION.check(|value| plausible::street(value) && (value.contains(',') || plausible::has_digit(value))).fields("where do you live")
@@ -107,6 +107,8 @@ pub(super) static ROWS: &[Row] = &[
     LOCATION.at("ship to |ship it to |send it to |deliver to |deliver it to |live at |lives at |living at |resides at |residing at |resident at |moved to |address is |address to |wohnhaft in |wohnhaft: |wohnt in ").parts(postal::leading_address)
         .examples(&["Ship to «12 Fore Street, Truro, TR1 2AB» by Friday.", "I live at «9 Ash Road». Thanks", "He resides at «12 Fore Street».", "wohnhaft in «Lindenstraße 5, 10115 Berlin».", "moved to 12 Other Files"]),
     LOCATION.check(plausible::postcode).fields("zip|zip code|zip cd|zip postal|postal code|postal cd|postcode|postcode code|postal zone|p code|eircode|pstlz").examples(&["zip=«78750»", "zip: true"]),
+    // A form's label may list more: `City, State, Zip`.
+    LOCATION.check(postal::is_town_with_postcode).fields("zip|zip code").examples(&["City, State, Zip: «Dayton, OH 45402»", "zip: Not Known"]),
     // A program has routes too, and an atlas roads.
     LOCATION.check(|value| value.starts_with(char::is_uppercase) && value.contains(' ') && plausible::place(value)).weak_fields("road|route|thoroughfare|premise")
         .examples(&["phone: 555 0132\nroad: «Kiln Road»\n", "road: Kiln Road", "route: /home"]),

@@ -1,6 +1,7 @@
 //! What a member inherits from its container, and what it shows about the record around it.
 
 mod closing;
+mod flattened;
 mod siblings;
 
 use aesp_data_types::{
@@ -156,6 +157,7 @@ pub(crate) struct Scope<'d> {
     has_own: bool,
     outline: Outline,
     siblings: Siblings,
+    flattened: Option<flattened::Item>,
 }
 
 fn is_secret(key: Key<'_>) -> bool {

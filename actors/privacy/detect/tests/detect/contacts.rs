@@ -92,3 +92,8 @@ fn a_town_below_a_things_key_counts_beside_a_surname() {
         "hotels:\n  - name: Grand Astoria\n    city: Truro\n",
     ]);
 }
+
+#[test]
+fn a_relatives_given_name_need_not_be_common() {
+    check_texts(&["email,spouse\n«EMAIL_ADDRESS a@x.de»,«PERSON Denzil»\n«EMAIL_ADDRESS b@x.de»,None\n"]);
+}

@@ -319,3 +319,22 @@ fn a_sections_name_is_in_its_record() {
     let yaml = "AOldenkamp:\n  name: Ann Oldenkamp\n  email: l1@x.org\nBQuennell:\n  name: Bob Quennell\n  email: l2@x.org\n";
     check(&[(text, "aaabbb"), (yaml, "aaabbb")], |text| json!(text).to_string());
 }
+
+#[test]
+fn an_item_of_a_flattened_list_is_a_record() {
+    let cases = [
+        (
+            r#"{"users[0].name":"Ann Trew","users[0].email":"a@x.org","users[1].name":"Bob Hale","users[1].email":"b@x.org"}"#,
+            "aabb",
+        ),
+        (
+            r#"{"email":"a@x.org","phones.0.number":"+44 20 7946 0958","phones.1.number":"+44 20 7946 0959"}"#,
+            "aaa",
+        ),
+        (
+            r#"{"email":"a@x.org","orders.0.card":"4111111111111111","orders.1.card":"5555555555554444"}"#,
+            "aaa",
+        ),
+    ];
+    check(&cases, str::to_owned);
+}

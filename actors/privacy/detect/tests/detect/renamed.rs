@@ -311,3 +311,12 @@ fn the_name_of_a_table_of_people_stays_one_in_an_expression() {
         aliases("SELECT trim(p.name) AS what FROM products p JOIN customers c ON c.id = p.owner").is_empty()
     );
 }
+
+#[test]
+fn an_alias_keeps_the_key_of_a_role() {
+    let detector = Detector::builtin()
+        .with_aliases(&Detector::builtin().aliases_in("SELECT emergency_contact h, customer c FROM orders"));
+    let findings =
+        detector.scan_text("[{'h': 'Denzil Trewin', 'c': 'Example Corp'}]", &Hints::default()).unwrap();
+    assert_eq!(Vec::from_iter(findings.iter().map(|found| &found.value)), ["Denzil Trewin"]);
+}

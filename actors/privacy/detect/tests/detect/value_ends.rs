@@ -97,3 +97,15 @@ fn a_cards_details_follow_its_number_and_a_phone_ends_at_another_label() {
         "phone=«PHONE_NUMBER 415-555-0132» order 2026-0001-77",
     ]);
 }
+
+#[test]
+fn an_address_goes_on_past_the_signs_before_its_numbers() {
+    check_texts(&[
+        "Address: «LOCATION 12 Elm St, Apt # 4, Dayton, OH 45402»",
+        "Dirección: «LOCATION Carrera 7 # 71-21, Bogotá»",
+        "Address: «LOCATION Flat No: 12, MG Road, Pune 411001»",
+        "Adres: «LOCATION Atatürk Cad. No:12 D:5 Kadıköy/İstanbul»",
+        "street: «LOCATION 12 Elm St» # 2nd home\n",
+        "Address: «LOCATION 12 Elm St»  Order No: 4411",
+    ]);
+}

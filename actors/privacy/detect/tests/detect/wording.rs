@@ -142,3 +142,13 @@ fn a_plus_joins_a_hidden_name_and_brackets_hold_a_hidden_postcode() {
     assert_eq!(later("GET /search?q=Tamsin+Brown"), "GET /search?q=[PERSON]+[PERSON]");
     assert_eq!(later("Left at 1 Infinite Loop (95014)."), "Left at [LOCATION] ([LOCATION]).");
 }
+
+#[test]
+fn a_label_may_combine_fields_or_genders() {
+    check_texts(&[
+        "City, State, Zip: «LOCATION Dayton, OH 45402»",
+        "Email,City/State/Zip\n«EMAIL_ADDRESS a1@x.example»,\"«LOCATION Dayton, OH 45402»\"\n",
+        "Geburtsdatum/-ort: «DATE_OF_BIRTH 04.03.1977», Emden",
+        "Né(e) le : «DATE_OF_BIRTH 04/03/1977»",
+    ]);
+}

@@ -108,7 +108,10 @@ pub(super) fn comment_start(value: &str) -> Option<usize> {
     }
     let bytes = value.as_bytes();
     memchr::memchr2_iter(b'#', b';', bytes)
-        .find(|at| value[..*at].ends_with([' ', '\t']) && !bytes.get(at + 1).is_some_and(u8::is_ascii_digit))
+        .filter(|at| {
+            value[..*at].ends_with([' ', '\t']) && !bytes.get(at + 1).is_some_and(u8::is_ascii_digit)
+        })
+        .find(|at| !super::house_numbers::has_hash_at(value, *at))
 }
 
 /// Removes YAML's anchors and tags from a value. Returns `None` if a tag makes it a reference, as `!Ref` and `!secret` do.

@@ -262,10 +262,18 @@ fn key_ending(text: &str, mut is_in_brackets: bool) -> Option<&str> {
             '_' | '-' | '.' | '%' | '+' => true,
             ' ' => {
                 words += 1;
-                words <= KEY_WORDS && !is_in_brackets && text[..at].ends_with(is_letter)
+                words <= KEY_WORDS
+                    && !is_in_brackets
+                    && (text[..at].ends_with(is_letter) || text[..at].ends_with("(e)"))
             }
             '\'' | '’' => text[..at].ends_with(is_letter) && text[start..].starts_with("s "),
-            '/' => text[..at].ends_with(is_letter) && text[start..].starts_with(is_letter),
+            '/' => {
+                text[..at].ends_with(is_letter)
+                    && (text[start..].starts_with(is_letter) || text[start..].starts_with("-ort"))
+            }
+            // French has both genders so: `Né(e) le`.
+            '(' => text[at..].starts_with("(e) "),
+            ')' => text[..at].ends_with("(e") && text[at..].starts_with(") "),
             '\\' | '=' | '&' | '#' | ';' => escaped_letters::has_sign(text, at),
             '[' => std::mem::take(&mut is_in_brackets),
             ']' => {

@@ -7,7 +7,7 @@ use aesp_record_model::{Container, Input, Records, Value, words::is_symbol};
 use super::{
     commands,
     heads::{self, Head, Sign},
-    markup,
+    house_numbers, markup,
     quotes::Quoted,
     scalars, sentences, signs, tags,
 };
@@ -156,6 +156,10 @@ pub(super) fn find_head<'t>(input: Input<'t, '_>, open: Option<&Head<'t>>) -> Op
         let head = with_key(input, head, open);
         let follows_its_like = open.is_some_and(|open| open.sign == head.sign);
         let is_pair = head.sign != Sign::TightColon || follows_its_like || head.is_known(input);
+        let is_in_address = |open: &Head<'_>| house_numbers::is_in_address(input.text, open, &head);
+        if open.is_some_and(is_in_address) && !input.vocabulary.is_field(head.key) {
+            continue;
+        }
         if is_pair && open.is_none_or(|open| ends_value(input, open, &head)) {
             return Some(head);
         }

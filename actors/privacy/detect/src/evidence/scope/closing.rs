@@ -10,7 +10,7 @@ use aesp_decode::json::{Extent, Leaf, Member, Shape};
 
 use super::{
     ABOUT_PERSON, BORN, Holds, NAMED, NAMES_PERSON, Outline, PERSON_TYPE, PERSONAL, PERSONAL_NULL, Scope,
-    Source, is_attribute,
+    Source, flattened, is_attribute,
 };
 use crate::{
     Place,
@@ -156,6 +156,9 @@ impl<'d> Evidence<'d> {
             _ => extent.value.end,
         };
         let span = extent.in_input(extent.value.start)..extent.in_input(end);
+        if member.shape == Shape::Scalar && !scope.has_plain_name {
+            flattened::add(&mut outer.flattened, &mut self.parts, name, span.clone());
+        }
         if qualifier != Qualifier::None {
             self.qualified.push(Qualified { span: span.clone(), qualifier });
         }
