@@ -55,7 +55,7 @@ impl<'t> Line<'t> {
             None if near == input.start => near,
             None => return None,
         };
-        let label = text[start..dash.start].trim_matches([' ', '\t', '-', '+', '*', '•']);
+        let label = text[start..dash.start].trim_matches([' ', '\t', '-', '+', '*', '_', '•']);
         let is_label = label.starts_with(char::is_uppercase)
             && label.chars().all(|sign| sign.is_alphabetic() || " .-".contains(sign));
         if !is_label || !input.vocabulary.is_field(label) {

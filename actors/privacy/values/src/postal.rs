@@ -54,7 +54,8 @@ static FLAT: LazyLock<Regex> =
 const ADDRESS_VERBS: [&str; 8] = ["send", "sent", "ship", "shipped", "deliver", "delivered", "post", "live"];
 /// Kinds of street, abbreviated and written out.
 #[rustfmt::skip]
-const ENDINGS: [[&str; 2]; 14] = [
+const ENDINGS: [[&str; 2]; 15] = [
+    ["Gdns", "Gardens"],
     ["Cres", "Crescent"], ["Cl", "Close"], ["Sq", "Square"], ["Ter", "Terrace"], ["Hwy", "Highway"], ["Pkwy", "Parkway"],
     ["St", "Street"], ["Rd", "Road"], ["Ave", "Avenue"], ["Ln", "Lane"], ["Dr", "Drive"], ["Blvd", "Boulevard"], ["Ct", "Court"], ["Pl", "Place"],
 ];
@@ -111,6 +112,15 @@ pub fn other_postcode(value: &str) -> Option<String> {
 #[inline]
 pub fn ends_with_distinct_postcode(value: &str) -> bool {
     matches!(value.as_bytes(), [.., b' ', b'0'..=b'9', b'A'..=b'Z', b'A'..=b'Z'])
+}
+
+/// Returns the British postcode that ends a longer address. A few houses share it.
+pub fn final_postcode(address: &str) -> Option<&str> {
+    if !ends_with_distinct_postcode(address) {
+        return None;
+    }
+    let (space, _) = address.rmatch_indices([' ', '\n']).nth(1)?;
+    Some(&address[space + 1..]).filter(|postcode| is_distinct_postcode(postcode))
 }
 
 /// Returns whether all of a value is an address that has a street.

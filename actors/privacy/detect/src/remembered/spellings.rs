@@ -31,7 +31,10 @@ pub(super) fn of(hidden: Hidden<'_>) -> Vec<String> {
     spellings.extend(telling_parts.map(str::to_owned));
     match data_type.name.as_str() {
         PERSON => add_names(value, &mut spellings),
-        "LOCATION" => add_addresses(value, &mut spellings),
+        "LOCATION" => {
+            add_addresses(value, &mut spellings);
+            spellings.extend(postal::final_postcode(value).map(str::to_owned));
+        }
         "PHONE_NUMBER" => add_phones(value, &mut spellings),
         DATE_OF_BIRTH => spellings.extend(Date::within(value).and_then(|date| date.padded(value))),
         _ if data_type.is_secret() => spellings.extend(part_of_secret(value).map(str::to_owned)),

@@ -1004,3 +1004,12 @@ fn a_hidden_number_is_found_after_a_word_but_not_in_a_hash() {
     let later = after("last_name,mrn\nTrewin,44881234\n");
     assert_eq!(later("mrn44881234.pdf in fade44881234"), "mrn[MEDICAL_RECORD_NUMBER].pdf in fade44881234");
 }
+
+#[test]
+fn the_postcode_of_a_hidden_british_address_stays_hidden() {
+    let later = after("address: 27 Larkspur Gardens, Truro TR1 2AB\n");
+    assert_eq!(
+        later("Parcel went to TR1 2AB, not 27 Larkspur Gdns."),
+        "Parcel went to [LOCATION], not [LOCATION]."
+    );
+}

@@ -152,3 +152,8 @@ fn a_label_may_combine_fields_or_genders() {
         "Né(e) le : «DATE_OF_BIRTH 04/03/1977»",
     ]);
 }
+
+#[test]
+fn a_label_before_a_dash_may_be_bold_in_either_way() {
+    check_texts(&["- __DOB__ – «DATE_OF_BIRTH 2 April 1980»\n- __Last name__ – «PERSON Vrabec»\n"]);
+}
