@@ -26,7 +26,8 @@ const WEAK_NAMES: &str =
 const OBJECT_NAMES: &str = "host|hostname|ip|ip address|cpu|cpus|cores|memory|ram|disk|os|uptime|port|replicas|namespace|ready|cluster|\
     serial|serial number|asset tag|manufacturer|supplier|aisle|product id|item id|material|budget|headcount|species|breed|vintage";
 /// Those of a kubeconfig's users, of cloud-init's and of Ansible's.
-const ACCOUNT_NAMES: &str = "user|shell|sudo|ssh authorized keys|lock passwd|groups|append|createhome|create home|generate ssh key|state";
+const ACCOUNT_NAMES: &str =
+    "user|shell|sudo|ssh authorized keys|lock passwd|groups|append|createhome|create home|generate ssh key";
 const PLACE_NAMES: &str = "opening hours|open hours|business hours|opens|closes|stars|rating|reviews|review count|cuisine|amenities|rooms|\
     seats|capacity|population|industry|employees|founded|place id|store id|store number|store no|shop id|branch id|branch code|hotel id|\
     restaurant id|office id|site id|warehouse id|venue id|business id|school id";

@@ -24,6 +24,7 @@ impl<'d> Evidence<'d> {
         let text = leaf.text;
         let builtin = self.detector.rules.builtin;
         let whole = |data_type, rule| Hit::new(0, text.len(), data_type, 1.0, Basis::Surroundings).by(rule);
+        scope.shows |= typed_records::shown_by(leaf.name(), text);
         match (scope.declared, leaf.name()) {
             (Declared::Type(data_type), _) if !text.trim().is_empty() && !is_masked(text) => {
                 self.scratch.push(whole(data_type, rule_names::SCHEMA));
@@ -43,7 +44,7 @@ impl<'d> Evidence<'d> {
             (_, "type") if matches!(text, "image" | "audio") => scope.shows |= MEDIA,
             (_, "code") => self.signs.note_code(text),
             (_, "uri") => scope.shows |= RESOURCE,
-            (_, name) => scope.shows |= typed_records::shown_by(name, text),
+            _ => {}
         }
     }
 

@@ -298,6 +298,9 @@ impl<'d> Evidence<'d> {
     /// Keeps the values that an ended record makes a person's, and leaves the others to their columns.
     #[inline]
     pub(super) fn settle_record(&mut self, record: &Scope<'d>) {
+        if self.doubts.waiting.len() <= record.first_doubt {
+            return;
+        }
         // The record around a child says whether it is a person or a node of a tree.
         let defers =
             record.holds_names && record.shows & (PERSONAL | THING | PAIR | OF_OBJECT | HOLDS_NAMES) == 0;

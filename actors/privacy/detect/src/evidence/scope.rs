@@ -2,6 +2,7 @@
 
 mod closing;
 mod flattened;
+mod member_names;
 mod siblings;
 
 use aesp_data_types::{
@@ -10,16 +11,16 @@ use aesp_data_types::{
     member_names::Uses,
     name_forms,
     operators::compares_field,
-    rule::{Rule, is_among},
+    rule::Rule,
 };
-use aesp_decode::{
-    classes::Classes,
-    json::{Member, Shape, Step},
-};
+use aesp_decode::json::{Member, Shape};
 use aesp_values::captions;
 use serde_json::Value;
 
-use self::siblings::{Outline, Siblings};
+use self::{
+    member_names::{index, is_id, is_part_of_address, is_part_of_birth_date, is_party, is_row_label},
+    siblings::{Outline, Siblings},
+};
 use super::{
     Evidence, attributes,
     enclosing::Enclosing,
@@ -164,56 +165,9 @@ fn is_secret(key: Key<'_>) -> bool {
     key.rules.first().is_some_and(|rule| rule.data_type.is_secret())
 }
 
-#[inline]
-fn is_part_of_birth_date(outer: Key<'_>, name: &str) -> bool {
-    outer.rules.first().is_some_and(|rule| rule.row.name == "DATE_OF_BIRTH")
-        && is_among(&["day", "month", "year", "dd", "mm", "yyyy"], name)
-}
-
-#[inline]
-fn is_part_of_address(outer: Key<'_>, name: &str) -> bool {
-    outer.rules.first().is_some_and(|rule| rule.row.name == "LOCATION")
-        && is_among(&["suite", "unit", "apt", "flat", "building"], name)
-}
-
-/// Returns whether an element of UBL only encloses the name of the party above it.
-fn is_party(name: &str) -> bool {
-    matches!(name.strip_prefix("cac:").unwrap_or(name), "Party" | "PartyName")
-}
-
 /// Returns whether a record under this key is one value, as an `address` is and a `customer` is not.
 fn is_attribute(key: Key<'_>) -> bool {
     key.is_field() && key.role != Role::Person
-}
-
-/// Returns the place of an item, also of a list that is written as a map from numbers.
-#[inline(always)]
-fn index(step: Step<'_>) -> Option<usize> {
-    match step {
-        Step::Index(index) => Some(index),
-        Step::Name(name) if name.starts_with(|first: char| first.is_ascii_digit()) => name.parse().ok(),
-        Step::Name(_) => None,
-    }
-}
-
-/// Returns whether a name is an address or has a long number, which isn't that of a standard.
-fn is_row_label(name: &str, column: Key<'_>) -> bool {
-    let is_address = name.find('@').is_some_and(|at| at > 0 && !name.contains("@odata"));
-    is_address || (name.bytes().filter(u8::is_ascii_digit).count() >= 3 && !names_standard(name, column))
-}
-
-/// Returns whether a name says how a field's value is written. Outside a phone number, `E164` is an employee.
-fn names_standard(name: &str, field: Key<'_>) -> bool {
-    let name = name.replace(['_', '-', '.'], "").to_ascii_lowercase();
-    let is_phone = field.rules.first().is_some_and(|rule| rule.row.name == "PHONE_NUMBER");
-    let standards = ["aes256", "sha256", "sha512", "iso3166", "iso8601", "rfc3339", "rfc3966"];
-    standards.iter().any(|standard| name.contains(standard)) || (is_phone && name.contains("e164"))
-}
-
-#[inline]
-fn is_id(name: &str) -> bool {
-    let classes = Classes::of(name.as_bytes());
-    classes.has(Classes::DIGIT) || (classes.has(Classes::SIGN) && name.contains('@'))
 }
 
 impl<'d> Scope<'d> {

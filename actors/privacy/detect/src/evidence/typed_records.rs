@@ -8,13 +8,13 @@ use aesp_values::{places, plausible};
 use super::{
     Evidence,
     doubts::Kind,
-    scope::{NAMES_PERSON, PERSON_TYPE, Scope},
+    scope::{NAMES_PERSON, OF_ACCOUNT, PERSON_TYPE, Scope},
     unlisted::CONFIDENCE,
 };
 
 /// Returns whether a member is among those of [`shown_by`].
 pub(super) fn is_kind(name: &str) -> bool {
-    matches!(name, "object" | "@type" | "__typename" | "type")
+    matches!(name, "object" | "@type" | "__typename" | "type" | "state")
 }
 
 /// Returns what a member says about the kind of its record.
@@ -24,6 +24,8 @@ pub(super) fn shown_by(name: &str, text: &str) -> u32 {
         ("object", "customer" | "user" | "person" | "card") => NAMES_PERSON,
         ("@type" | "__typename", "Person" | "Customer" | "Contact") => NAMES_PERSON,
         ("type", "Contact" | "Lead") => PERSON_TYPE,
+        // What a module of Ansible manages.
+        ("state", "present" | "absent") => OF_ACCOUNT,
         _ => 0,
     }
 }

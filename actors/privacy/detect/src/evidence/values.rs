@@ -204,7 +204,9 @@ impl<'d> Evidence<'d> {
                 self.unusual(scope, key, rule, leaf)
             }
             (None, Some(rule))
-                if key.is_mail() && leaf.form() == Form::Data && mailbox::is_mistyped(leaf.text) =>
+                if key.is_mail()
+                    && matches!(leaf.form(), Form::Data | Form::Prose)
+                    && mailbox::is_mistyped(leaf.text) =>
             {
                 self.unusual(scope, key, rule, leaf)
             }

@@ -432,3 +432,12 @@ fn the_options_of_two_calls_are_no_table() {
         "await page.getByRole(\"menuitem\", { name: \"Delete User\" }).click()\nawait page.getByRole(\"button\", { name: \"Cancel\" }).click()\n",
     ]);
 }
+
+#[test]
+fn a_state_or_a_group_makes_no_account_of_a_person() {
+    check_texts(&[
+        "name,state,salary\n«PERSON Kerensa»,CA,4000\n«PERSON Morwenna»,OR,5000\n",
+        "name,groups,salary\n«PERSON Kerensa»,north,4000\n«PERSON Morwenna»,south,5000\n",
+        "name,user,email\n«PERSON Kerensa»,u1,«EMAIL_ADDRESS k@x.de»\n«PERSON Morwenna»,u2,\n«PERSON Tamsin»,u3,«EMAIL_ADDRESS t@x.de»\n",
+    ]);
+}

@@ -78,10 +78,8 @@ impl<'t> Head<'t> {
             false if span.len() > 1 || closers.contains(markup::is_space) => Sign::Equals,
             false => Sign::TightEquals,
         };
-        // A message may begin with a variable's value: `"$caller: Cannot load"`.
-        let is_interpolated = closers.is_empty()
-            && window[..words.len()].trim_end_matches(key.trim_start_matches('$')).ends_with("\"$");
-        if is_colon && (is_interpolated || is_other_colon(before, key, sign, &text[value..])) {
+        let is_variable = || closers.is_empty() && is_interpolated(words, key);
+        if is_colon && (is_variable() || is_other_colon(before, key, sign, &text[value..])) {
             return None;
         }
         if text[value..].starts_with('"') && ends_with_binding(&text[..value]) {
@@ -313,4 +311,9 @@ fn decoded(key: &str) -> Cow<'_, str> {
         bytes.extend_from_slice(&part.as_bytes()[if byte.is_some() { 2 } else { 0 }..]);
     }
     String::from_utf8_lossy(&bytes).into_owned().into()
+}
+
+/// Returns whether the key that ends these words is a variable whose value begins a message: `"$caller: Cannot load"`.
+fn is_interpolated(words: &str, key: &str) -> bool {
+    words.trim_end_matches(key.trim_start_matches('$')).ends_with("\"$")
 }

@@ -8,7 +8,7 @@ use aesp_values::{given_names, names, plausible};
 
 use crate::evidence::{
     document_numbers::Needs,
-    scope::{ADDRESS, NAMES_PERSON, OF_ACCOUNT, PAIR, PERSONAL, THING},
+    scope::{ADDRESS, NAMES_PERSON, OF_ACCOUNT, OF_PERSON, PAIR, PERSONAL, PERSONAL_KEY, THING},
     unlisted::Candidate,
 };
 
@@ -150,5 +150,5 @@ impl Kind {
 
 /// Returns whether a record that shows this is a login's, with nothing of a person.
 pub(super) fn is_account(shows: u32) -> bool {
-    shows & (OF_ACCOUNT | PERSONAL) == OF_ACCOUNT
+    shows & (OF_ACCOUNT | PERSONAL | PERSONAL_KEY | OF_PERSON | ADDRESS) == OF_ACCOUNT
 }
