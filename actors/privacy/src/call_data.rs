@@ -18,7 +18,6 @@ use aesp_storage::TenantKeys;
 use data_encoding::HEXLOWER;
 use serde_json::Value;
 
-use self::allowed::AllowedIdentifiers;
 use crate::{
     Action, Direction, LookUp, Report, Restored, Rules,
     hidden::Hidden,
@@ -126,7 +125,8 @@ pub struct CallData {
     /// The parts of those values, with their types, while an error is masked.
     pub(crate) parts: HashMap<String, Arc<DataType>>,
     unmasked: Unmasked,
-    allowed: AllowedIdentifiers,
+    /// The identifiers that the allow-list took out of the document that is being masked.
+    allowed: Vec<Finding>,
 }
 
 impl CallData {
@@ -152,7 +152,7 @@ impl CallData {
             plain_spellings: HashMap::new(),
             parts: HashMap::new(),
             unmasked: Unmasked::default(),
-            allowed: AllowedIdentifiers::default(),
+            allowed: Vec::new(),
         }
     }
 
@@ -267,7 +267,7 @@ impl CallData {
         let is_protected = |value: &str| self.restored.contains_key(value) || self.parts.contains_key(value);
         let allowed = list.apply(json, findings, is_protected);
         self.unmasked.begin(&list, &allowed);
-        self.allowed = AllowedIdentifiers::new(json, allowed, findings);
+        self.allowed = allowed::identifiers(allowed, findings);
     }
 
     fn token(&mut self, raw: &[u8], finding: &Finding, slot: Option<Slot>, mut owners: Ownership) -> String {

@@ -13,12 +13,12 @@ mod covers;
 mod earlier;
 mod entries;
 mod events;
-mod file_names;
 mod folds;
 mod leading;
 mod lists;
 mod log_lines;
 mod mails;
+mod meant;
 mod mentions;
 mod nested;
 mod notes;
@@ -113,7 +113,7 @@ impl Owners {
             }
             let main = main.filter(|main| main.record == party.record);
             let name = whole_name(names_of(&party.members));
-            let endings = file_names::subjects(keys, raw, party);
+            let meant = meant::by_party(keys, raw, party);
             for (member, mut ownership) in party.ownerships() {
                 // A chunk of a stream may have only a part of a record.
                 if member.finding.is_of_one_person && !look_up.is_streamed {
@@ -137,9 +137,11 @@ impl Owners {
                         ownership.add_owner(*subject);
                     }
                 }
-                let own_endings = file_names::endings(keys, raw, member.finding);
-                let erasers = if is_address(member.finding) { &own_endings } else { &endings };
-                erasers.iter().for_each(|subject| ownership.add_eraser(*subject));
+                if is_address(member.finding) {
+                    ownership.add_possible(&meant::by_address(keys, raw, member.finding));
+                } else {
+                    ownership.add_possible(&meant);
+                }
                 owners.values.insert(FindingKey::of(member.finding), ownership);
             }
             if party.owns_record(raw) {

@@ -46,9 +46,24 @@ pub async fn open(
     place: &[u8],
     sealed: &[u8],
 ) -> Result<Option<Vec<u8>>, Error> {
+    Ok(unseal(tx, tenant, place, sealed).await?.map(|unsealed| unsealed.plaintext))
+}
+
+struct Unsealed {
+    keys: Vec<Arc<AuditKey>>,
+    plaintext: Vec<u8>,
+}
+
+async fn unseal(
+    tx: &Transaction,
+    tenant: TenantId,
+    place: &[u8],
+    sealed: &[u8],
+) -> Result<Option<Unsealed>, Error> {
     let (names, ciphertext) = parts(sealed)?;
     let Some(keys) = keys_of(tx, tenant, &names).await? else { return Ok(None) };
-    Ok(Some(AuditKey::joint(&keys)?.open(place, ciphertext)?))
+    let plaintext = AuditKey::joint(&keys)?.open(place, ciphertext)?;
+    Ok(Some(Unsealed { keys, plaintext }))
 }
 
 /// Returns sealed data under `new`'s key in place of `old`'s, or nothing if one of its keys was destroyed.
@@ -60,9 +75,9 @@ pub(crate) async fn with_key_replaced(
     old: PrincipalId,
     new: PrincipalId,
 ) -> Result<Option<Vec<u8>>, Error> {
-    let (names, ciphertext) = parts(sealed)?;
-    let Some(mut keys) = keys_of(tx, tenant, &names).await? else { return Ok(None) };
-    let plaintext = AuditKey::joint(&keys)?.open(place, ciphertext)?;
+    let Some(Unsealed { mut keys, plaintext }) = unseal(tx, tenant, place, sealed).await? else {
+        return Ok(None);
+    };
     for key in &mut keys {
         if let Some((partition, Some(subject))) = AuditKeyName::of_event(key.id())
             && subject.principal == old
@@ -81,10 +96,10 @@ pub(crate) async fn with_keys_added(
     sealed: &[u8],
     subjects: &[PrincipalId],
 ) -> Result<Option<Vec<u8>>, Error> {
-    let (names, ciphertext) = parts(sealed)?;
-    let Some(mut keys) = keys_of(tx, tenant, &names).await? else { return Ok(None) };
-    let plaintext = AuditKey::joint(&keys)?.open(place, ciphertext)?;
-    let first = names.first().and_then(|name| AuditKeyName::of_event(name));
+    let Some(Unsealed { mut keys, plaintext }) = unseal(tx, tenant, place, sealed).await? else {
+        return Ok(None);
+    };
+    let first = keys.first().and_then(|key| AuditKeyName::of_event(key.id()));
     let (partition, _) = first.ok_or_else(|| Error::internal("sealed data has no key of a period"))?;
     for subject in subjects {
         keys.push(tx.audit_sealer(tenant, partition.period, Some(*subject)).await?);

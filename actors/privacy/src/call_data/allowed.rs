@@ -1,31 +1,16 @@
 //! The identifiers that the allow-list took out of a document. They pass, but still say whose their records are.
 
-use std::{borrow::Cow, cmp::Reverse, collections::HashSet, mem::take};
+use std::{borrow::Cow, cmp::Reverse, collections::HashSet};
 
 use aesp_detect::Finding;
 
-/// Those of the document that was scanned last.
-#[derive(Clone, Default)]
-pub(super) struct AllowedIdentifiers {
-    document_bytes: usize,
-    findings: Vec<Finding>,
-}
-
-impl AllowedIdentifiers {
-    /// Keeps the identifiers whose records have findings left.
-    pub(super) fn new(json: &[u8], mut allowed: Vec<Finding>, left: &[Finding]) -> Self {
-        if !allowed.is_empty() {
-            let records: HashSet<_> = left.iter().map(|finding| finding.record).collect();
-            allowed.retain(|finding| finding.data_type.identifies && records.contains(&finding.record));
-        }
-        Self { document_bytes: json.len(), findings: allowed }
+/// Returns the allowed identifiers whose records have findings left.
+pub(super) fn identifiers(mut allowed: Vec<Finding>, left: &[Finding]) -> Vec<Finding> {
+    if !allowed.is_empty() {
+        let records: HashSet<_> = left.iter().map(|finding| finding.record).collect();
+        allowed.retain(|finding| finding.data_type.identifies && records.contains(&finding.record));
     }
-
-    /// Removes them, and returns them if they are this document's.
-    pub(super) fn take_for(&mut self, json: &[u8]) -> Vec<Finding> {
-        let Self { document_bytes, findings } = take(self);
-        if document_bytes == json.len() { findings } else { Vec::new() }
-    }
+    allowed
 }
 
 /// Returns a document's findings with the allowed ones, in its order.

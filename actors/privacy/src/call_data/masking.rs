@@ -1,6 +1,9 @@
 //! Masks one document by a plan, and notes what becomes of each finding.
 
-use std::collections::{BTreeSet, HashSet};
+use std::{
+    collections::{BTreeSet, HashSet},
+    mem::take,
+};
 
 use aesp_audit::fields::VALUE_BYTES;
 use aesp_detect::{Finding, Place, Slots, TOKEN, as_scanned, escaped, splice};
@@ -44,7 +47,7 @@ impl CallData {
     /// `POLICY_VIOLATION` if the plan refuses a type that is there, or past the limit of tokens or of hidden values.
     /// `INVALID_REQUEST` if the value behind a token can't be written in the token's place.
     pub fn mask(&mut self, raw: &[u8], findings: &[Finding], plan: Plan<'_>) -> Result<Vec<u8>, Error> {
-        let allowed = self.allowed.take_for(raw);
+        let allowed = take(&mut self.allowed);
         let all = with_allowed(findings, &allowed);
         let scanned = as_scanned(raw, &all);
         let has_names = findings.iter().any(|finding| finding.place == Place::Name);
@@ -118,7 +121,7 @@ impl CallData {
             self.report.add(plan.direction, &finding.data_type, action.as_str(), finding);
             self.note_owners(finding, &owners, document.captured_end);
             let form = if plan.enforce { action } else { Action::Record };
-            document.received.extend(owners.owners.iter().map(|owner| (*owner, plan.direction, form)));
+            document.received.extend(owners.linked().map(|subject| (subject, plan.direction, form)));
         }
         if action == Action::Refuse {
             document.refused.insert(finding.data_type.name.clone());

@@ -30,13 +30,22 @@ pub(crate) enum Link {
 
 impl Ownership {
     pub(crate) fn link_to(&self, subject: PrincipalId) -> Link {
-        let may_be_erasers = self.owners.is_empty() || self.is_unassigned;
         match self.owners.iter().position(|owner| *owner == subject) {
             Some(place) if place < self.certain => Link::Certain,
             Some(_) => Link::Doubtful,
-            None if may_be_erasers && self.erasers.contains(&subject) => Link::Doubtful,
+            None if self.possible_owners().contains(&subject) => Link::Doubtful,
             None => Link::None,
         }
+    }
+
+    /// Returns the subjects whose export has it.
+    pub(crate) fn linked(&self) -> impl Iterator<Item = PrincipalId> {
+        self.owners.iter().chain(self.possible_owners()).copied()
+    }
+
+    /// Returns the erasers, if it may be theirs.
+    fn possible_owners(&self) -> &[PrincipalId] {
+        if self.owners.is_empty() || self.is_unassigned { &self.erasers } else { &[] }
     }
 
     /// Returns the owners, then the erasers.
@@ -48,6 +57,14 @@ impl Ownership {
         self.erasers.retain(|eraser| *eraser != subject);
         if !self.owners.contains(&subject) {
             self.owners.push(subject);
+        }
+    }
+
+    /// Adds subjects whose it may be instead of its owners'.
+    pub(crate) fn add_possible(&mut self, subjects: &[PrincipalId]) {
+        for subject in subjects {
+            self.add_eraser(*subject);
+            self.is_unassigned = true;
         }
     }
 

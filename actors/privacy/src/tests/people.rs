@@ -415,6 +415,31 @@ async fn her_address_in_a_files_name_is_erased_with_her() {
 }
 
 #[tokio::test]
+async fn her_mistyped_address_is_exported_and_erased_with_its_record() {
+    for typed in ["ada(at)example.org", "ada [at] example.org", "ada @example.org", "ada.example.org"] {
+        let fixture = Fixture::new().await;
+        let record = json!({ "email": typed, "dob": "1980-02-03" });
+        assert_eq!(fixture.adas_values(&record.to_string()).await[1], ["1980-02-03", typed]);
+        let tokens = fixture.tokenized(SESSION, &record).await;
+        fixture.erase(ADA).await.unwrap();
+        assert!(!fixture.reverses(SESSION, &tokens["email"]).await, "{typed}");
+        assert!(!fixture.reverses(SESSION, &tokens["dob"]).await, "{typed}");
+    }
+}
+
+#[tokio::test]
+async fn her_address_in_a_files_name_is_exported_with_its_recipient() {
+    let fixture = Fixture::new().await;
+    let file = format!("invoice_{ADA}.pdf");
+    assert_eq!(fixture.adas_values(&file).await[1], [format!("invoice_{ADA}")]);
+    fixture.tokenized(SESSION, &json!({ "text": file })).await;
+    let ada = fixture.subject(ADA).await;
+    let now = fixture.clock.now();
+    let found = fixture.store.run(move |tx| Box::pin(recipients(tx, TENANT, ada, now))).await.unwrap();
+    assert_eq!(found.len(), 1);
+}
+
+#[tokio::test]
 async fn her_name_in_the_note_of_another_row_is_erased_with_her() {
     let fixture = Fixture::new().await;
     let rows = json!([

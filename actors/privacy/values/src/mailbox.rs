@@ -13,6 +13,8 @@ const ROLES: [&str; 22] = [
     "press", "marketing", "finance", "noreply", "security", "jobs", "shop",
 ];
 
+/// What people type for an `@`.
+const AT_SIGNS: [&str; 5] = ["(at)", "[at]", " at ", "#", "@@"];
 const PROVIDERS: [&str; 7] = ["gmail.", "hotmail.", "outlook.", "yahoo.", "icloud.", "gmx.", "example."];
 
 /// A mail address, in lower case.
@@ -31,7 +33,7 @@ pub fn is_role_address(address: &str) -> bool {
 /// Returns whether a value is an address with a mistake: `ada(at)example.org`, `ada @example.org`, `ada.gmail.com`.
 pub fn is_mistyped(value: &str) -> bool {
     let is_written = |sign: char| sign.is_alphanumeric() || " .,_-+@#()[]".contains(sign);
-    let has_sign = ["@", "(at)", "[at]", " at ", "#"].iter().any(|sign| value.contains(sign));
+    let has_sign = value.contains('@') || AT_SIGNS.iter().any(|sign| value.contains(sign));
     let is_server =
         ["smtp.", "imap.", "pop.", "mail.", "mx.", "www."].iter().any(|host| value.starts_with(host));
     let has_provider = PROVIDERS.iter().any(|name| value.find(name).is_some_and(|at| at > 0)) && !is_server;
@@ -43,6 +45,24 @@ pub fn is_mistyped(value: &str) -> bool {
         && value.matches(' ').count() <= 2
         && has_domain
         && (has_sign || has_provider)
+}
+
+/// Returns the address that a mistyped one was meant to be.
+pub fn corrected(value: &str) -> Option<String> {
+    let is_usual = |byte: u8| byte.is_ascii_alphanumeric() || b"._-+@".contains(&byte);
+    if (value.bytes().all(is_usual) && value.matches('@').count() == 1) || !is_mistyped(value) {
+        return None;
+    }
+    let mut address = value.replace(',', ".");
+    for sign in AT_SIGNS {
+        address = address.replace(sign, "@");
+    }
+    address.retain(|sign| sign != ' ');
+    if !address.contains('@') {
+        let (local, domain) = address.split_at(PROVIDERS.iter().find_map(|name| address.rfind(name))?);
+        address = format!("{}@{domain}", local.trim_end_matches('.'));
+    }
+    Some(address).filter(|address| address != value)
 }
 
 impl Mailbox {
