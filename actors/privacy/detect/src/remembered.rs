@@ -145,7 +145,9 @@ impl Remembered {
     /// Returns the fingerprints of a finding's value, of its distinctive parts, and of their other spellings.
     #[must_use]
     pub fn fingerprints(&self, finding: &Finding) -> Vec<Fingerprint> {
-        spellings::of(finding.into()).iter().filter_map(|spelling| self.fingerprint(spelling)).collect()
+        let spellings = spellings::of(finding.into());
+        let all = spellings.iter().map(String::as_str).chain(spellings::shortened(finding.into()));
+        all.filter_map(|spelling| self.fingerprint(spelling)).collect()
     }
 
     /// Returns [`Fingerprint::loose`] of the value that a text stands for. A file name may have joined or reordered its words, and a

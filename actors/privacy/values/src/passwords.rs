@@ -33,13 +33,13 @@ pub fn is_mixed(word: &str) -> bool {
         && plausible::password(word)
 }
 
-/// Returns whether a value with the signs of a reference was drawn at random. No variable is named like `%Xk29dlq%`.
+/// Returns whether a value with the signs of a reference is a password. No variable is named like `%Xk29dlq%` or `%Winter24%`.
 pub(crate) fn is_random(value: &str) -> bool {
     let name = value.strip_prefix('%').and_then(|rest| rest.strip_suffix('%')).unwrap_or_default();
-    let has_inner_number =
-        name.as_bytes().windows(2).any(|pair| pair[0].is_ascii_digit() && pair[1].is_ascii_lowercase());
-    is_generated(value)
-        || (has_inner_number && name.contains(char::is_uppercase) && !name.contains(['_', '.']))
+    let is_mixed = [char::is_lowercase, char::is_uppercase, char::is_numeric]
+        .into_iter()
+        .all(|kind| name.contains(kind));
+    is_generated(value) || (is_mixed && !name.contains(['_', '.']))
 }
 
 /// Returns whether letters can't be spoken, and so were drawn at random.
@@ -111,12 +111,12 @@ fn lists_name_services(value: &str) -> bool {
 
 /// Returns whether a text is like `your-key` or `password_here`, and has no word that somebody made up. `lower` is in lower case.
 pub(crate) fn asks_for_value(text: &str, lower: &str) -> bool {
-    let is_made_up = |word: &str| {
+    let is_invented = |word: &str| {
         [char::is_lowercase, char::is_uppercase, char::is_numeric].into_iter().all(|kind| word.contains(kind))
     };
     let asks = ["your_", "your-", "your "].iter().any(|part| lower.contains(part))
         || ["_here", "-here", " here"].iter().any(|ending| lower.ends_with(ending));
-    asks && !text.split(['_', '-', ' ']).any(is_made_up)
+    asks && !text.split(['_', '-', ' ']).any(is_invented)
 }
 
 /// Returns whether a value begins with `$` for an `S`, and so is no variable: `$ecretPass`.
@@ -147,9 +147,12 @@ pub fn are_recovery_codes(value: &str) -> bool {
     value.len() >= 8 && 2 * with_digits > value.split_ascii_whitespace().count() && plausible::secret(&joined)
 }
 
-/// The same for a word that merely follows the word `password`, as the name of an algorithm or a type may: `Base64Encoded`.
-pub fn is_mixed_and_no_name(word: &str) -> bool {
-    is_mixed(word) && plausible::has_digit(word) && !names_algorithm(word)
+/// For a word that merely follows the word `password`, as the name of an algorithm or a type may: `Base64Encoded`.
+pub fn is_made_up(word: &str) -> bool {
+    let is_plain = word.starts_with(char::is_lowercase)
+        && word.bytes().all(|byte| byte.is_ascii_alphanumeric())
+        && plausible::password(word);
+    (is_mixed(word) || is_plain) && is_numbered_word(word)
 }
 
 /// Returns whether a word has a digit, and is neither short nor an algorithm's name: `hunter2`.

@@ -14,7 +14,9 @@ pub use self::{
     addressees::addressee,
     blocks::{AddressedBlock, addressed_blocks, addressed_blocks_in_html, after_identifier, block_below},
     in_text::in_text,
-    spellings::{with_detached_letter, with_other_direction, with_other_ending, with_other_joints},
+    spellings::{
+        street_name, with_detached_letter, with_other_direction, with_other_ending, with_other_joints,
+    },
 };
 use crate::{patterns::ascii, plausible};
 

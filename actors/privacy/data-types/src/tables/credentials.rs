@@ -209,9 +209,9 @@ pub(super) static ROWS: &[Row] = &[
         .alone(0.7, r"(?i:passwor[dt] (?:is(?: now)?|ist|lautet|(?:was |has been )?(?:changed |reset |set )?to)):? ?(?:<[a-z][^<>]{0,160}>){1,2}(?<v>[^\s<]{6,128})(?<r></)")
         .examples(&["Your password is <strong>«Wint3rx!»</strong>", "Your password is <b>required</b>"]),
     // Notes put all kinds of signs, or none, between the word and the password.
-    PASSWORD.at("password |password*|passwort |pw |pwd ").check(passwords::is_mixed_and_no_name)
+    PASSWORD.at("password |password*|passwort |pw |pwd ").check(passwords::is_made_up)
         .alone(0.7, r#"(?i:passwor[dt]|pwd?)\*{0,2} (?:(?:-|->|\xE2\x80[\x93\x94]|\xE2\x86\x92) )?(?<v>[^\s"'`]{7,63}[^\s"'`.,;)])(?<r>)"#)
-        .examples(&["Password - «Kx82aab!»", "**Password** «Kx82aabQ»", "pw «Wint3rgarten» user ann", "Password → «Winter2024»", "the password Base64Encoded", "password AES256"]),
+        .examples(&["Password - «Kx82aab!»", "**Password** «Kx82aabQ»", "pw «Wint3rgarten» user ann", "Password → «Winter2024»", "Log in with the password «p4ssw0rd».", "the password Base64Encoded", "password AES256"]),
     PASSWORD.at("password is ").alone(0.7, r#"(?i:password is) "(?<v>[a-z]{3,12}(?: [a-z]{3,12}){2,7})(?<r>")"#).check(|words| !validation::is_message("password", words))
         .examples(&["The password is \"«correct horse battery»\".", "The password is \"not valid for this\"."]),
     PASSWORD.at("pin ").alone(0.7, r"PIN (?:is )?(?<v>\d{4,6})(?<r>[^\d]|$)").examples(&["Her card has the PIN «4821».", "pin 1024", "PIN 13"]),

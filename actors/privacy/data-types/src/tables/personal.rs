@@ -13,7 +13,7 @@ const BIRTH: Row = row("DATE_OF_BIRTH", "a date of birth", PERSONAL);
 const CRYPTO: Row = row("CRYPTO", "the address of a cryptocurrency wallet", PERSONAL);
 /// Letters and digits in no fixed form.
 pub(super) const ANY_NUMBER: &str =
-    r"\b(?:[A-Z]{1,4}[ -]?)?[A-Z]*\d[A-Z0-9]*(?:[-.][A-Z0-9]+)*(?: \d{2,}[A-Z]?\b)*";
+    r"\b(?:[A-Z]{1,4}[ -]?)?[A-Z]*\d[A-Z0-9]*(?:[-.][A-Z0-9]+)*(?: \d{2,}[A-Z]?\b)*(?: / \d{3,4}\b)?";
 
 /// A date with its year, in digits or with an English month.
 pub(crate) const WRITTEN_DATE: &str = r"(?i)\b(?:\d{4}[-/.]\d\d?[-/.]\d\d?|\d\d?[-/.]\d\d?[-/.](?:\d{4}|\d\d)|\d\d?(?:st|nd|rd|th|\.)?(?: of)?[ -](?:jan|feb|mar|apr|may|jun|jul|aug|sep|oct|nov|dec)[a-z]*[.,]?[ -]\d{4}|(?:jan|feb|mar|apr|may|jun|jul|aug|sep|oct|nov|dec)[a-z]*\.? \d\d?(?:st|nd|rd|th)?,? \d{4})";

@@ -44,6 +44,16 @@ pub(super) fn of(hidden: Hidden<'_>) -> Vec<String> {
     spellings
 }
 
+/// Returns the part of a value that only a later result is likely to have alone: a street's name, or a number without its series.
+pub(super) fn shortened(hidden: Hidden<'_>) -> Option<&str> {
+    if hidden.data_type.name == "LOCATION" {
+        return [hidden.value].into_iter().chain(parts::of(hidden)).find_map(postal::street_name);
+    }
+    let digits = hidden.value.trim_start_matches(char::is_uppercase).strip_prefix([' ', '-'])?;
+    (hidden.data_type.identifies && digits.len() >= MIN_DIGITS && plausible::is_digits(digits))
+        .then_some(digits)
+}
+
 fn is_latin_1(letter: char) -> bool {
     matches!(letter, 'À'..='ÿ')
 }

@@ -1013,3 +1013,33 @@ fn the_postcode_of_a_hidden_british_address_stays_hidden() {
         "Parcel went to [LOCATION], not [LOCATION]."
     );
 }
+
+#[test]
+fn a_hidden_street_stays_hidden_without_its_number() {
+    let later = after("id,address\n1,\"27 Larkspur Gardens, Truro\"\n2,Lindenallee 8\n3,9 High Street\n");
+    assert_eq!(
+        later("From Larkspur Gardens to the Lindenallee, by the High Street."),
+        "From [LOCATION] to the [LOCATION], by the High Street."
+    );
+}
+
+#[test]
+fn a_hidden_number_stays_hidden_without_its_series() {
+    let later = after("last_name,mrn\nTrewin,A-448812\n");
+    assert_eq!(later("See chart 448812."), "See chart [MEDICAL_RECORD_NUMBER].");
+}
+
+#[test]
+fn a_number_keeps_its_group_after_a_slash() {
+    check_texts(&["rodne_cislo,plan\n«NATIONAL_ID 805402 / 1234»,gold\n"]);
+}
+
+#[test]
+fn a_mistyped_address_counts_in_a_lone_line() {
+    check_texts(&["email: «EMAIL_ADDRESS rita.k(at)posteo.de»", "email: sent at noon.ok then"]);
+}
+
+#[test]
+fn a_password_between_percent_signs_is_no_variable() {
+    check_texts(&["user,password\na,«PASSWORD %Winter24%»\nb,%DB_PASS%\n"]);
+}

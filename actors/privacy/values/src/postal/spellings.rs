@@ -1,6 +1,9 @@
 //! Gives the other spellings of a street.
 
-use super::{ENDINGS, is_address};
+use aesp_records::is_among;
+
+use super::{ENDINGS, STREET, is_address};
+use crate::everyday::{is_common_word, is_distinctive};
 
 const DIRECTIONS: [[&str; 2]; 4] = [["N", "North"], ["E", "East"], ["S", "South"], ["W", "West"]];
 
@@ -48,4 +51,25 @@ pub fn with_detached_letter(street: &str) -> Option<String> {
     let has_letter = matches!(street.as_bytes(), [.., b'0'..=b'9', b'a'..=b'z' | b'A'..=b'Z']);
     let (rest, letter) = has_letter.then(|| street.split_at(street.len() - 1))?;
     is_address(street).then(|| format!("{rest} {letter}"))
+}
+
+/// Returns a street without its house's number, unless that leaves a name that many towns and sentences have: `High Street`.
+pub fn street_name(street: &str) -> Option<&str> {
+    if street.contains([',', '\n']) || !STREET.is_match(street.as_bytes()) {
+        return None;
+    }
+    let is_number = |word: &str| word.starts_with(|first: char| first.is_ascii_digit());
+    let name = match (street.split_once(' ')?, street.rsplit_once(' ')?) {
+        ((number, name), _) | (_, (name, number)) if is_number(number) => name,
+        _ => return None,
+    };
+    (name.split(' ').any(is_telling) && !name.contains(char::is_numeric)).then_some(name)
+}
+
+fn is_telling(word: &str) -> bool {
+    word.len() > "High".len()
+        && word.starts_with(char::is_uppercase)
+        && !is_among(ENDINGS.as_flattened(), word)
+        && is_distinctive(word)
+        && !is_common_word(word)
 }
