@@ -1,7 +1,7 @@
 //! Finds the names of people under keys that no table lists: `Witness Name`, `Policyholder`.
 //!
 //! Products and places are capitalised too. So besides an identifier in its record, a value needs a key that asks for a name, a common given
-//! name, or a mail address that spells it. Without an identifier, most of its column needs common given names.
+//! name, or a mail address that spells it. Without an identifier, it needs a role that only people have, or common given names in most of its column.
 
 use aesp_records::Form;
 use aesp_values::{
@@ -53,6 +53,8 @@ pub struct Candidate {
     pub is_confirmed: bool,
     /// Whether it has no word of a business or a place.
     pub is_alike: bool,
+    /// Whether it is a full name without common words, under a role that only people have.
+    pub is_of_person: bool,
 }
 
 /// Rules out most values at their first bytes.
@@ -154,8 +156,19 @@ impl Candidate {
             is_asked_for: may_be_asked_for && !is_thing && (says_name || is_role || is_relative),
             is_confirmed: has_given_name(value),
             is_alike: !places::names_place(value),
+            is_of_person: is_full && is_persons_role(key) && is_uncommon_name(value),
         })
     }
+}
+
+/// Returns whether a key names a role that only people have: `Carer`, `Child's name`.
+pub fn is_persons_role(key: &str) -> bool {
+    key.len() <= MAX_KEY_BYTES && last_noun(key).is_some_and(key_nouns::is_persons_role)
+}
+
+fn is_uncommon_name(value: &str) -> bool {
+    plausible::full_name(value)
+        && !value.split(' ').any(|word| everyday::is_common_word(word) || everyday::is_stand_in(word))
 }
 
 /// Returns whether a key names a thing: `Product Name`, `Name of school`.
@@ -165,9 +178,13 @@ pub fn is_about_thing(key: &str) -> bool {
 
 /// Returns the word of a key that says what it is about, in lower case: the `witness` of `Witness's Full Name` and `Name of witness`.
 fn telling_word(key: &str) -> Option<String> {
-    let words = std::iter::successors(next_word(key), |(_, rest)| next_word(rest)).map(|(word, _)| word);
-    let word = words.filter(|word| !is_among(&FILLERS, word)).last()?.to_lowercase();
+    let word = last_noun(key)?.to_lowercase();
     Some(word.strip_suffix("name").unwrap_or(&word).to_owned())
+}
+
+fn last_noun(key: &str) -> Option<&str> {
+    let words = std::iter::successors(next_word(key), |(_, rest)| next_word(rest)).map(|(word, _)| word);
+    words.filter(|word| !is_among(&FILLERS, word)).last()
 }
 
 /// What the candidates of one column have shown.
@@ -204,6 +221,9 @@ impl Tally {
 
     /// Returns whether one of the column's cells is a name.
     pub fn takes(&self, candidate: Candidate, is_personal: bool) -> bool {
+        if candidate.is_of_person && candidate.is_asked_for && candidate.is_alike {
+            return true;
+        }
         let is_of_people =
             3 * self.confirmed >= self.cells || (candidate.is_asked_for && 3 * self.alike >= 2 * self.cells);
         let is_of_common_names = self.confirmed >= MIN_COMMON_NAMES && 3 * self.confirmed >= 2 * self.cells;

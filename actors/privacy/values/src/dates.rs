@@ -168,7 +168,9 @@ impl Date {
                 Some(word)
             }
         };
-        let second = telling_word_before(digits.start)?;
+        // `13 Nov '82`
+        let year_start = text[..digits.start].strip_suffix(['\'', '’']).map_or(digits.start, str::len);
+        let second = telling_word_before(year_start)?;
         let first = telling_word_before(second.start)?;
         let span = first.start..digits.end;
         let has_signs = text[first.end..second.start] == text[second.end..digits.start]

@@ -120,15 +120,15 @@ pub fn is_everyday(value: &str) -> bool {
 }
 
 /// Words in lower case. They lie in the table itself, so a look-up follows no pointer.
-struct Words(AHashSet<[u8; MAX_WORD_BYTES]>);
+pub(crate) struct Words(AHashSet<[u8; MAX_WORD_BYTES]>);
 
 impl Words {
-    fn of(words: impl Iterator<Item = &'static str>) -> Self {
+    pub(crate) fn of(words: impl Iterator<Item = &'static str>) -> Self {
         Self(words.filter_map(in_lower_case).collect())
     }
 
     /// Returns whether it has a word, in any letter case.
-    fn has(&self, word: &str) -> bool {
+    pub(crate) fn has(&self, word: &str) -> bool {
         in_lower_case(word).is_some_and(|lower| self.0.contains(&lower))
     }
 }

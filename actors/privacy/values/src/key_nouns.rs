@@ -4,13 +4,19 @@ use std::sync::LazyLock;
 
 use ahash::AHashSet;
 
-use crate::{everyday, key_words::words, patterns::list};
+use crate::{
+    everyday::{self, Words},
+    key_words::words,
+    patterns::list,
+};
 
-/// Words that mostly stand for a person. A value of a firm's form still doesn't count.
-const ROLE_WORDS: &str = "who|client|policyholder|accountholder|shareholder|leaseholder|keyholder|homeowner|parent|child|tenant|landlord|donor|\
-    dependent|dependant|witness|claimant|plaintiff|defendant|volunteer|pupil|carer|caregiver|nominee|trustee|heir|referee|signatory|\
-    cosigner|lessee|occupant|interviewer|interviewee|instructor|tutor|coach|mentor|therapist|dentist|surgeon|attorney|lawyer|solicitor|\
-    technician|driver|caller|speaker|player|athlete|bride|groom|husband|wife|sibling|relative|relation|victim|voter|taxpayer";
+/// Words that stand for a person. A value of a firm's form still doesn't count.
+const PERSONS_ROLES: &str = "policyholder|accountholder|leaseholder|keyholder|homeowner|child|landlord|donor|dependent|dependant|witness|\
+    claimant|volunteer|pupil|carer|caregiver|nominee|heir|referee|signatory|cosigner|occupant|interviewer|interviewee|instructor|tutor|coach|\
+    mentor|therapist|dentist|surgeon|attorney|lawyer|solicitor|technician|speaker|athlete|bride|groom|husband|wife|sibling|relative|victim|\
+    voter|taxpayer|son|daughter|brother|sister|grandparent|grandmother|grandfather|nanny|childminder|midwife|housemate|roommate|lodger";
+/// Words that firms, programs and other things have too.
+const OTHER_ROLES: &str = "who|client|shareholder|parent|tenant|plaintiff|defendant|trustee|lessee|driver|caller|player|relation|gp";
 /// Besides those that the detector's table of keys has.
 const THING_WORDS: &str = "host|server|machine|computer|device|node|cluster|domain|network|database|db|schema|index|bucket|queue|topic|\
     folder|directory|dir|path|document|doc|attachment|image|sheet|page|form|template|report|dashboard|view|field|key|tag|type|class|kind|\
@@ -40,8 +46,15 @@ pub fn is_usual_label(label: &str) -> bool {
 
 /// Returns whether a noun in lower case mostly stands for a person.
 pub fn is_role(noun: &str) -> bool {
-    static ROLES: LazyLock<AHashSet<&str>> = LazyLock::new(|| list(ROLE_WORDS).collect());
+    static ROLES: LazyLock<AHashSet<&str>> =
+        LazyLock::new(|| list(PERSONS_ROLES).chain(list(OTHER_ROLES)).collect());
     ROLES.contains(noun)
+}
+
+/// Returns whether a noun in any letter case hardly stands for anything else.
+pub fn is_persons_role(noun: &str) -> bool {
+    static ROLES: LazyLock<Words> = LazyLock::new(|| Words::of(list(PERSONS_ROLES)));
+    ROLES.has(noun)
 }
 
 /// Returns whether it stands for a thing or a place.

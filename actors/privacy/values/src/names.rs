@@ -400,6 +400,17 @@ pub fn with_joined_particles(name: &str) -> Option<String> {
     (is_word && !everyday::is_common_word(&joined)).then_some(joined)
 }
 
+/// Returns a name with a space after its `Mc`, or without the one that it has: `Mc Allister` for `McAllister`.
+#[must_use]
+pub fn with_other_mc(name: &str) -> Option<String> {
+    let (before, after) = name.split_once("Mc")?;
+    Some(
+        after
+            .strip_prefix(' ')
+            .map_or_else(|| format!("{before}Mc {after}"), |rest| format!("{before}Mc{rest}")),
+    )
+}
+
 /// Returns a name without what is often left out of it: an apostrophe (`ORourke`), or the space in a script that needs none.
 #[must_use]
 pub fn without_gaps(name: &str) -> Option<String> {

@@ -10,7 +10,7 @@ use crate::{
 /// Keys whose value may be a person's name, and under which `name` is one.
 pub(super) const PERSONS: &str = "customer|user|author|committer|owner|person|people|patient|employee|member|contact|passenger|traveler|\
     traveller|guest|student|teacher|doctor|physician|recipient|sender|assignee|reporter|reviewer|manager|holder|cardholder|applicant|\
-    candidate|buyer|payer|payee|beneficiary|subscriber|attendee|participant|organizer|spouse|guardian|mother|father|staff|signer|\
+    candidate|buyer|payer|payee|beneficiary|subscriber|attendee|participant|organizer|spouse|guardian|mother|father|mum|mom|dad|staff|signer|\
     requester|approver|creator|created by|updated by|signed by|resident|insured|guarantor|borrower|visitor|supervisor|assigned to|modified by|\
     approved by|referred by|next of kin|sales rep|salesperson|emergency contact|nurse|recruiter|reports to|card owner|card member|\
     submitter|remitter|counterparty|consignee|addressee|debtor|creditor|ship to|bill to|sold to|deliver to|\
@@ -25,7 +25,7 @@ const GROUPS: &str = "team|group|department|list|application";
 /// Keys that name somebody else than the person whom a record is about.
 const THIRD_PARTIES: &str = "owner|manager|supervisor|assignee|assigned to|created by|updated by|modified by|approved by|signed by|\
     submitted by|referred by|reports to|creator|approver|reviewer|reporter|emergency|emergency contact|next of kin|doctor|physician|nurse|sales rep|\
-    salesperson|rep|representative|agent|advisor|adviser|recruiter|referrer|assistant|spouse|guardian|mother|father|teacher|\
+    salesperson|rep|representative|agent|advisor|adviser|recruiter|referrer|assistant|spouse|guardian|mother|father|mum|mom|dad|carer|teacher|\
     guarantor|insured|watcher|nok|mgr|attending|surgeon|clinician|seen by|\
     prepared by|checked by|written by|handled by|reported by|reviewed by|tested by|acked by|suggested by|authored by|signed off by|\
     closed by|entered by|completed by|authorised by|authorized by|witnessed by";

@@ -80,10 +80,11 @@ impl<'d> Evidence<'d> {
                     && !is_echo(name, "full name")
                     && leaf.text.bytes().all(|byte| byte.is_ascii_lowercase()) =>
             {
-                source_code::is_name(name, leaf.text, Form::Literal)
+                (key.is_name() && everyday::is_stand_in(leaf.text))
+                    || source_code::is_name(name, leaf.text, Form::Literal)
             }
             Some(Form::Literal) if key.is_name() && !is_written_as_name(leaf.text) => true,
-            Some(Form::Literal) if is_size(key, leaf) => true,
+            Some(Form::Literal) if is_size(key, leaf) || is_numbered_field(key, leaf.text) => true,
             Some(form) => source_code::is_name(name, leaf.text, form),
         };
         let is_about_field = is_code
@@ -245,4 +246,13 @@ fn is_count(key: &str) -> bool {
 /// Returns whether a query's column is named by a call such as `json_object('address', address)`. Its value has keys of its own.
 fn builds_object(key: &str) -> bool {
     key.ends_with(')') && key.to_ascii_lowercase().replace("group_object(", "").contains("_object(")
+}
+
+/// Returns whether a name, a phone number or a date is expected, and a value is a program's name with a number: `customfield_10042`.
+fn is_numbered_field(key: Key<'_>, value: &str) -> bool {
+    let has_no_such_values = |name: &str| matches!(name, "PERSON" | "PHONE_NUMBER" | "DATE_OF_BIRTH");
+    let Some((word, number)) = value.rsplit_once('_') else { return false };
+    key.rules.first().is_some_and(|rule| has_no_such_values(rule.row.name))
+        && word.bytes().all(|byte| byte.is_ascii_alphabetic() || byte == b'_')
+        && number.parse::<u16>().is_ok()
 }

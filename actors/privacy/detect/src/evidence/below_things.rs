@@ -22,6 +22,7 @@ impl<'d> Evidence<'d> {
                 is_asked_for: is_group && value.contains(' '),
                 is_confirmed: given_names::has_given_name(value),
                 is_alike: !places::names_place(value),
+                is_of_person: false,
             }),
             "LOCATION" if (rule.row.check)(value) && plausible::present(value) => {
                 if is_group {

@@ -71,6 +71,7 @@ impl Vocabulary for KnownKeys<'_> {
             || Map::of_variable(self.keys, name).is_some()
             || Enclosing::of_path(self.keys, name).is_some()
             || (self.has_hits && key.is_serial())
+            || aesp_data_types::unlisted::is_persons_role(name)
             || name.eq_ignore_ascii_case("columns")
             || (name == "kind" && *self.has_secret.get_or_init(|| self.text.contains("Secret")))
     }

@@ -73,6 +73,7 @@ fn add_names(name: &str, spellings: &mut Vec<String>) {
             others.extend(names::without_accents(spelling).filter(|word| is_distinctive(word)));
         }
         others.extend(names::without_gaps(spelling));
+        others.extend(names::with_other_mc(spelling));
         others.extend(spelling.contains(['\'', '’']).then(|| spelling.replace(['\'', '’'], " ")));
         others.extend(declensions::other_cases(spelling));
         if !spelling.contains(' ') && !spelling.contains(char::is_lowercase) {

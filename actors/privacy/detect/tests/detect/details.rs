@@ -1043,3 +1043,23 @@ fn a_mistyped_address_counts_in_a_lone_line() {
 fn a_password_between_percent_signs_is_no_variable() {
     check_texts(&["user,password\na,«PASSWORD %Winter24%»\nb,%DB_PASS%\n"]);
 }
+
+#[test]
+fn a_role_that_only_people_have_needs_no_identifier() {
+    check_texts(&[
+        "Child's name,Class\n«PERSON Ubbo Okafor»,4B\n«PERSON Chidi Nwosu»,4B\n",
+        "Carer,Hours\n«PERSON Insa Janssen»,4\n",
+        "mum,dad,class\n«PERSON Insa Janssen»,«PERSON Ubbo Emmius»,4B\n",
+        "child_name,depth\nNested Widget,4\n",
+        "Client,Hours\nAcme Iberia,4\n",
+    ]);
+}
+
+#[test]
+fn a_short_year_after_an_apostrophe_and_a_parted_mc_stay_hidden() {
+    let later = after("last_name,dob\nMcAllister,1982-11-13\n");
+    assert_eq!(
+        later("Mc Allister, 13 Nov '82 or 13 Nov ’82"),
+        "[PERSON], [DATE_OF_BIRTH] or [DATE_OF_BIRTH]"
+    );
+}

@@ -441,3 +441,19 @@ fn a_state_or_a_group_makes_no_account_of_a_person() {
         "name,user,email\n«PERSON Kerensa»,u1,«EMAIL_ADDRESS k@x.de»\n«PERSON Morwenna»,u2,\n«PERSON Tamsin»,u3,«EMAIL_ADDRESS t@x.de»\n",
     ]);
 }
+
+#[test]
+fn a_call_that_logs_in_is_code_in_any_excerpt() {
+    check_texts(&[
+        "auth=HTTPBasicAuth(\"bob\", \"«PASSWORD Zq8mmTr4x»\")",
+        "@@ -4,3 +4,4 @@\n     url,\n+    auth=HTTPBasicAuth(\"bob\", \"«PASSWORD Zq8mmTr4x»\"),\n     timeout=3,\n",
+        "HTTPBasicAuth(\"bob\", \"«PASSWORD Zq8mmTr4x»\")",
+    ]);
+}
+
+#[test]
+fn a_map_of_fields_has_no_values() {
+    check_texts(&[
+        "import x from \"x\";\nenum Step { FirstName = \"STEP_1\" }\nconst a = { firstName: \"person\" };\nconst b = { \"phone\": \"customfield_10042\", \"dob\": \"customfield_10043\" };\n",
+    ]);
+}

@@ -2,7 +2,7 @@
 
 use aesp_record_model::bytes::{is_word_byte, run_end};
 
-use super::{Language, aliases::is_named_string, unpacking::is_unpacking};
+use super::{Language, aliases::is_named_string, source::takes_secret, unpacking::is_unpacking};
 
 /// How much of a line's beginning is looked at.
 const HEAD_BYTES: usize = 200;
@@ -278,6 +278,9 @@ fn is_call(text: &str) -> bool {
 fn by_statement(line: &str, last: u8) -> Option<Line> {
     let (path, rest) = line.split_at(path_length(line));
     let code = if path.starts_with('$') { Line::Code(Language::Php) } else { CODE };
+    if takes_secret(line) {
+        return Some(code);
+    }
     if is_call(line) && b");,({:\"'".contains(&last) {
         return Some(if has_printed_argument(rest) { Line::Data } else { code });
     }
@@ -309,7 +312,11 @@ fn by_statement(line: &str, last: u8) -> Option<Line> {
     let opens_constant = value == "(" && !path.contains(char::is_lowercase);
     let opens_strings =
         is_assignment && is_spaced && (opens_constant || (value.starts_with("(\"") && last == b'"'));
-    if is_expression || opens_strings || (is_assignment && is_member && !path.starts_with("$env")) {
+    if is_expression
+        || opens_strings
+        || takes_secret(value)
+        || (is_assignment && is_member && !path.starts_with("$env"))
+    {
         return Some(code);
     }
     if value.ends_with("*/") {

@@ -19,6 +19,7 @@ use aesp_record_model::{
 };
 use aesp_tables::ComposedString;
 
+pub(super) use self::calls::takes_secret;
 use self::{
     clause::Clause,
     constants::{Next, is_constant, is_telling, next},

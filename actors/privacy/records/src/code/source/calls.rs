@@ -130,6 +130,14 @@ pub(super) fn call(path: &str) -> Call<'_> {
     }
 }
 
+/// Returns whether a text begins with a call that has a secret among its arguments.
+pub(in crate::code) fn takes_secret(text: &str) -> bool {
+    let Some((path, arguments)) = text.split_once('(') else { return false };
+    !path.contains(' ')
+        && arguments.contains(['"', '\''])
+        && matches!(call(path), Call::LogsIn | Call::Connects | Call::Signs | Call::Hashes)
+}
+
 fn setter(name: &str, is_method: bool) -> Option<&str> {
     let name = name.trim_start_matches('_');
     let after = |verb: &str| {
