@@ -284,6 +284,18 @@ impl<'f> Tree<'f> {
         !outer.is_among_others && (!self.is_item(node) || node.findings == parent.findings || is_only_one)
     }
 
+    /// Returns whether a node has the only finding in the strings of an item that has others.
+    fn is_phrase_of_event(&self, node: &Node<'_>, outer: Belonging) -> bool {
+        let event = &self.nodes[outer.head];
+        let is_in_string =
+            node.part.is_of_text || (node.parent != outer.head && self.nodes[node.parent].part.is_of_text);
+        is_in_string
+            && outer.head != ROOT
+            && node.findings == 1
+            && event.findings > 1
+            && self.is_sole(node, outer)
+    }
+
     /// Adds what each node has to its parent.
     fn sum(&mut self) {
         for index in (ROOT..self.nodes.len()).rev() {
@@ -381,6 +393,8 @@ impl<'f> Tree<'f> {
                 !has_more || node.person.differs_from(record.person, true)
             }
             Relation::Detail => !has_more,
+            // An event may have its person only in a URL or a message, beside details of its own.
+            _ if !record.person.is_known && self.is_phrase_of_event(node, outer) => false,
             _ => !record.person.is_known || node.person.differs_from(record.person, is_sole || is_one_name),
         };
         if is_apart { Tie::Apart } else { Tie::Joins }

@@ -338,3 +338,9 @@ fn an_item_of_a_flattened_list_is_a_record() {
     ];
     check(&cases, str::to_owned);
 }
+
+#[test]
+fn an_address_in_a_url_or_a_message_is_in_the_record_of_its_event() {
+    let events = r#"[{"url":"/reset?email=a%40x.org","ip":"198.51.100.5"},{"msg":"user=b@x.org failed","ip":"198.51.100.6"}]"#;
+    check(&[(events, "aabb")], str::to_owned);
+}
