@@ -213,14 +213,23 @@ pub async fn unlinked_values(
     Ok(survey.finish())
 }
 
-/// Returns the pseudonyms of the subject's phone numbers in the forms that her records don't have.
-pub(crate) async fn other_forms_of(
+/// What a subject's tokens show about her phone numbers.
+pub(crate) struct PhoneForms {
+    /// Whether the subject's own identifier is one.
+    pub(crate) is_named_by_phone: bool,
+    /// The pseudonyms of the forms that her records don't have.
+    pub(crate) others: Vec<PrincipalId>,
+}
+
+pub(crate) async fn phone_forms_of(
     store: &Store,
     tenant: TenantId,
     keys: &TenantKeys,
     subject: PrincipalId,
-) -> Result<Vec<PrincipalId>, Error> {
-    Ok(values_of(store, tenant, keys, subject).await?.other_forms.into_iter().collect())
+) -> Result<PhoneForms, Error> {
+    let values = values_of(store, tenant, keys, subject).await?;
+    let is_named_by_phone = values.subject_type.as_deref() == Some("PHONE_NUMBER");
+    Ok(PhoneForms { is_named_by_phone, others: Vec::from_iter(values.other_forms) })
 }
 
 async fn values_of(

@@ -9,12 +9,12 @@ use std::collections::BTreeSet;
 
 use aesp_proto::{Error, ErrorCode, HoldId, PrincipalId, SessionId, TenantId, Timestamp};
 use aesp_retention::{Hold, hold_on_subject, holds};
-use aesp_storage::{Kind, Store, Transaction};
+use aesp_storage::{Kind, Store, TenantKeys, Transaction};
 
 pub(crate) use self::copies::HeldCopy;
 pub use self::shared::KeptForHolds;
 use crate::{
-    erasure::other_forms_of,
+    erasure::phone_forms_of,
     subject::{SessionSubject, sessions_of},
 };
 
@@ -104,9 +104,7 @@ impl Holds {
             return Ok(holds);
         }
         holds.check_received_nothing(store).await?;
-        if let Some(hold) = holds.hold_on(&other_forms_of(store, tenant, &keys, subject).await?) {
-            return Err(shared::forbidden(hold, "another form of the subject's phone number"));
-        }
+        holds.check_phone_forms(store, &keys).await?;
         // An account has no index of its sessions, so both sides are asked.
         let mut sessions = sessions_of(store, tenant, subject).await?;
         for (_, person) in &holds.held {
@@ -120,6 +118,24 @@ impl Holds {
         }
         holds.kept = holds.count_kept(store).await?;
         Ok(holds)
+    }
+
+    /// Checks that no hold is on another form of the subject's phone number, or on somebody who has it in another form.
+    async fn check_phone_forms(&self, store: &Store, keys: &TenantKeys) -> Result<(), Error> {
+        let forbidden = |hold| shared::forbidden(hold, "another form of the subject's phone number");
+        let own = phone_forms_of(store, self.tenant, keys, self.subject).await?;
+        if let Some(hold) = self.hold_on(&own.others) {
+            return Err(forbidden(hold));
+        }
+        if !own.is_named_by_phone {
+            return Ok(());
+        }
+        for (hold, person) in &self.held {
+            if phone_forms_of(store, self.tenant, keys, *person).await?.others.contains(&self.subject) {
+                return Err(forbidden(*hold));
+            }
+        }
+        Ok(())
     }
 
     /// Checks, in a transaction that erases, that no hold was placed since.

@@ -84,7 +84,8 @@ fn quantity(name: &str, number: &serde_json::Number) -> Option<String> {
 fn is_time(name: &str) -> bool {
     name.ends_with("_at_ms")
         || name.ends_with("_at")
-        || ["timestamp_ms", "start_ms", "newest_ms", "not_after_ms", "unused_since_ms"].contains(&name)
+        || ["timestamp_ms", "start_ms", "from_ms", "to_ms", "newest_ms", "not_after_ms", "unused_since_ms"]
+            .contains(&name)
 }
 
 fn moment(milliseconds: i64) -> Option<String> {

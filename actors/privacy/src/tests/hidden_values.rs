@@ -424,7 +424,7 @@ async fn her_export_and_her_hold_cover_the_national_form_of_her_number_in_a_late
     assert!(doubtful.iter().any(|value| value == "020 7946 0123"), "{doubtful:?}");
 
     fixture.hold("ik@example.org").await;
-    fixture.erase("020 7946 0123").await.unwrap();
+    assert!(fixture.erase("020 7946 0123").await.is_err());
     let restored = fixture.restored(SESSION, seen.to_string().as_bytes()).await.unwrap();
     assert_eq!(restored, ticket);
 }

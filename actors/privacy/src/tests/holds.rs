@@ -113,6 +113,20 @@ async fn a_hold_on_the_national_form_of_her_number_blocks_her_erasure() {
 }
 
 #[tokio::test]
+async fn a_hold_on_her_blocks_the_erasure_of_her_numbers_national_form() {
+    let fixture = Fixture::new().await;
+    fixture.tokenized(SESSION, &json!({ "email": ADA, "phone": "+49 171 5553001" })).await;
+    fixture
+        .tokenized(SESSION, &json!({ "text": "missed calls from 0171 5553001\nand from 0171 5553002" }))
+        .await;
+    fixture.hold(ADA).await;
+    let hers = fixture.subject("0171 5553001").await;
+    let refusal = Holds::check(&fixture.store, TENANT, hers).await.err().unwrap();
+    assert_eq!(refusal.code(), ErrorCode::RetentionPolicyViolation);
+    assert!(Holds::check(&fixture.store, TENANT, fixture.subject("0171 5553002").await).await.is_ok());
+}
+
+#[tokio::test]
 async fn her_name_in_a_held_persons_record_is_counted_as_still_reversible() {
     let fixture = Fixture::new().await;
     let rows = json!([
