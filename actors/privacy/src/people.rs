@@ -52,11 +52,11 @@ impl NameWords {
     }
 
     /// Returns whether they differ by more than accents, and as far as a shared identifier of this kind requires.
-    fn is_other_person(&self, other: &Self, has_same_address: bool) -> bool {
+    fn is_other_person(&self, other: &Self, may_have_changed: bool) -> bool {
         let own = self.as_compared_with(other);
         let theirs = other.as_compared_with(self);
         // With the same e-mail address, a name may have changed in part.
-        own.differs_from(&theirs) && (!has_same_address || own.0.is_disjoint(&theirs.0))
+        own.differs_from(&theirs) && (!may_have_changed || own.0.is_disjoint(&theirs.0))
     }
 
     /// Where one has accents, only consonants count: `Müller` is also written `Muller` and `Mueller`.
@@ -104,6 +104,8 @@ struct Record {
     /// Of the records that can only be about one person, as are the years.
     whole_names: BTreeSet<String>,
     birth_years: BTreeSet<String>,
+    /// Those of the other records.
+    doubtful_years: BTreeSet<String>,
     is_readable: bool,
 }
 
@@ -115,7 +117,16 @@ struct Person<'a> {
     address: Option<PrincipalId>,
     has_own_address: bool,
     name: NameWords,
+    birth_year: Option<&'a String>,
     is_readable: bool,
+}
+
+impl Record {
+    fn only_birth_year(&self) -> Option<&String> {
+        let mut years = self.birth_years.union(&self.doubtful_years);
+        let first = years.next();
+        if years.next().is_none() { first } else { None }
+    }
 }
 
 impl Person<'_> {
@@ -125,7 +136,9 @@ impl Person<'_> {
 
     fn differs_from(&self, other: &Self) -> bool {
         if self.has_address_of(other) || other.has_address_of(self) {
-            self.name.is_other_person(&other.name, true)
+            let is_of_other_age =
+                self.birth_year.zip(other.birth_year).is_some_and(|(own, theirs)| own != theirs);
+            self.name.is_other_person(&other.name, !is_of_other_age)
         } else if self.name.is_full() && other.name.is_full() {
             self.name.differs_from(&other.name)
         } else {
@@ -166,6 +179,7 @@ pub async fn check_one_person(
                 record.names.extend(part.names);
                 record.whole_names.extend(part.whole_names);
                 record.birth_years.extend(part.birth_years);
+                record.doubtful_years.extend(part.doubtful_years);
             }
             after = next;
             if after.is_none() {
@@ -206,8 +220,9 @@ async fn read_records(
         if is_name(&row.data_type) {
             record.names.extend(value.as_deref().map(str::to_lowercase));
         }
-        if row.data_type == "DATE_OF_BIRTH" && row.certain > 0 {
-            record.birth_years.extend(value.as_deref().and_then(year_of));
+        if row.data_type == "DATE_OF_BIRTH" {
+            let years = if row.certain > 0 { &mut record.birth_years } else { &mut record.doubtful_years };
+            years.extend(value.as_deref().and_then(year_of));
         }
         if let Some(sealed) = &row.whole_name {
             let name = sealed.open::<String>(tx, tenant, &encode(key)).await?;
@@ -247,6 +262,7 @@ fn are_several_people(records: &Records) -> bool {
             address: if record.has_address { owners.first().copied() } else { None },
             has_own_address: record.has_own_address,
             name: NameWords::of(names),
+            birth_year: record.only_birth_year(),
             is_readable: record.is_readable,
         });
     }

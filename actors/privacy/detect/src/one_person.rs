@@ -5,19 +5,25 @@
 
 use std::{cmp::Reverse, collections::BTreeMap, ops::Range, sync::LazyLock};
 
-use aesp_data_types::{keys::MAX_KEY_BYTES, rule::is_among};
+use aesp_data_types::{
+    keys::{MAX_KEY_BYTES, Role},
+    rule::is_among,
+};
 use aesp_values::key_words::next_word;
 use ahash::{AHashMap, AHashSet};
 
-use crate::{Finding, qualifier::hash};
+use crate::{Detector, Finding, Qualifier, qualifier::hash};
 
-/// Words of keys that say what a value is, and nothing about whose it is.
+/// Words of keys that say what a value is, and nothing about whose it is. So do the words that name an identifier's type, such as `mrn`.
 const PLAIN_WORDS: &str = "first last middle full given family maiden display legal preferred name surname forename firstname lastname \
     fullname fn e mail email emails phone phones telephone tel mobile cell fax home work number no nr id code date of birth birthdate birthday dob \
     bday born geboren seen address addresses street line city town postal post postcode zip zipcode house card cards credit iban bank account ip ssn social security \
     national tax passport vorname nachname geburtsdatum telefon adresse anschrift strasse straße plz ort voornaam achternaam naam \
-    geboortedatum telefoon adres nom prenom prénom de naissance téléphone nombre apellido apellidos fecha nacimiento correo telefono teléfono";
+    geboortedatum telefoon adres nom prenom prénom de naissance téléphone nombre apellido apellidos fecha nacimiento correo telefono teléfono \
+    medical record health insurance drivers license licence routing expiry expiration";
 static PLAIN: LazyLock<AHashSet<u32>> = LazyLock::new(|| PLAIN_WORDS.split(' ').map(hash).collect());
+/// In a patient's record these are somebody else's.
+const OF_CLINICIANS: [&str; 2] = ["US_NPI", "MEDICAL_LICENSE"];
 const GIVEN_WORDS: [&str; 8] =
     ["first", "firstname", "middle", "given", "forename", "vorname", "voornaam", "prénom"];
 /// The keys of an address whose number counts lines, and not people.
@@ -50,7 +56,7 @@ impl Path {
     pub(crate) fn of(name: &str) -> Self {
         let name = if name.len() > MAX_KEY_BYTES { "unknown" } else { name };
         let words = std::iter::successors(next_word(name), |(_, rest)| next_word(rest));
-        let party = words.map(|(word, _)| hash(word)).filter(|word| !PLAIN.contains(word)).fold(0, mix);
+        let party = words.map(|(word, _)| word).filter(|word| !is_plain_word(word)).map(hash).fold(0, mix);
         let number = name.bytes().filter(u8::is_ascii_digit).map(u32::from).fold(0, mix);
         let letters = hash(name);
         let party = if number != 0 && counts_people(name) { mix(party, number) } else { party };
@@ -76,6 +82,19 @@ impl Field {
     pub(crate) fn item(position: usize, span: Range<usize>) -> Self {
         Self { span, path: Path { party: u32::try_from(position).unwrap_or(u32::MAX), ..Path::default() } }
     }
+}
+
+fn is_plain_word(word: &str) -> bool {
+    let names_type = || {
+        let detector = Detector::builtin();
+        let key = detector.rules.keys.read(word.as_bytes());
+        let is_own = key
+            .rules
+            .first()
+            .is_some_and(|rule| rule.data_type.identifies && !OF_CLINICIANS.contains(&rule.row.name));
+        is_own && key.role == Role::None && Qualifier::of(word) == Qualifier::None
+    };
+    PLAIN.contains(&hash(word)) || names_type()
 }
 
 /// Returns whether a key has a number that may tell people apart.

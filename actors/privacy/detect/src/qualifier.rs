@@ -8,7 +8,7 @@ use aesp_data_types::{
 };
 use aesp_values::key_words::next_word;
 
-use crate::Finding;
+use crate::{Finding, staff};
 
 /// The words for each role. Of several in one key, the one that is listed first counts, so `ship_to` is not `to`.
 #[rustfmt::skip]
@@ -80,7 +80,8 @@ impl Qualifier {
         match role {
             Some(SHIPPING) => Self::Shipping,
             Some(number) => Self::Role(number),
-            None if next_word(after_first).is_none() || is_among(&OWN, first) => Self::None,
+            None if is_among(&OWN, first) => Self::None,
+            None if next_word(after_first).is_none() && !staff::is_word(first) => Self::None,
             None => Self::Prefix { word: hash(first), rest: hash(after_first) },
         }
     }

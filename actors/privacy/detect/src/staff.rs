@@ -6,7 +6,7 @@ use aesp_data_types::rule::list;
 use aesp_values::mailbox::Mailbox;
 use ahash::AHashMap;
 
-use crate::{Finding, Qualifier, REPEATED};
+use crate::{Finding, Qualifier, REPEATED, qualifier::hash};
 
 /// These words also begin keys of a person's own, such as `driver_license`. So they aren't among the keys of third parties.
 const WORDS: &str = "therapist|physio|physiotherapist|counsellor|counselor|psychologist|dentist|surgeon|clinician|practitioner|gp|midwife|\
@@ -19,6 +19,11 @@ const MAX_NAME_BYTES: usize = 128;
 
 static STAFF: LazyLock<Vec<Qualifier>> =
     LazyLock::new(|| list(WORDS).map(|word| first_word(Qualifier::of(&format!("{word} email")))).collect());
+
+/// Returns whether a key of one word names such a person.
+pub(crate) fn is_word(key: &str) -> bool {
+    STAFF.contains(&Qualifier::Prefix { word: hash(key), rest: 0 })
+}
 
 fn first_word(qualifier: Qualifier) -> Qualifier {
     match qualifier {

@@ -404,6 +404,47 @@ async fn an_address_in_running_text_makes_no_number_shared() {
 }
 
 #[tokio::test]
+async fn a_parent_and_a_child_with_one_address_and_numbers_of_their_own_are_two_people() {
+    for heading in ["mrn", "patient_id"] {
+        let fixture = Fixture::new().await;
+        let rows =
+            format!("8800101,Runa,Tollefsen,1980-01-07,{ADA}\n8800102,Eskil,Tollefsen,2015-04-08,{ADA}\n");
+        fixture
+            .tokenized(
+                SESSION,
+                &json!({ "text": format!("{heading},first_name,last_name,dob,email\n{rows}") }),
+            )
+            .await;
+        assert!(!fixture.is_one_person(ADA, ADA).await, "{heading}");
+    }
+}
+
+#[tokio::test]
+async fn a_key_that_names_an_identifiers_type_shows_no_second_person() {
+    let fixture = Fixture::new().await;
+    for heading in ["mrn", "insurance_id", "medical_record_number", "drivers_license"] {
+        let data = fixture.call(SESSION).await;
+        let text = format!("last_name,dob,email,{heading}\nByron,1980-01-07,{ADA},A8800101\n");
+        let json = json!({ "text": text }).to_string().into_bytes();
+        let findings = data.detector.scan(&json, &Hints::default()).unwrap();
+        let parts =
+            parts_of(&data.keys, &json, &findings, fixture.subject(ADA).await, false, &LookUp::default());
+        assert_eq!(parts.certain.values.len(), 4, "{heading}");
+    }
+}
+
+#[tokio::test]
+async fn a_providers_erasure_leaves_her_patients_values() {
+    let fixture = Fixture::new().await;
+    let row = json!({ "patient_name": "Abel Knox", "mrn": "3664411", "provider": "Dr Lotte Jansen", "provider_email": "ljansen@clinic.example" });
+    let tokens = fixture.tokenized(SESSION, &row).await;
+    fixture.erase("ljansen@clinic.example").await.unwrap();
+    assert!(!fixture.reverses(SESSION, &tokens["provider"]).await);
+    assert!(fixture.reverses(SESSION, &tokens["patient_name"]).await);
+    assert!(fixture.reverses(SESSION, &tokens["mrn"]).await);
+}
+
+#[tokio::test]
 async fn her_address_in_a_files_name_is_erased_with_her() {
     let fixture = Fixture::new().await;
     let listing = json!({ "text": format!("invoice_2026-03_{ADA}.pdf") });
