@@ -52,7 +52,9 @@ fn plain_value<'t>(key: Key<'_>, text: &'t str) -> &'t str {
         Some(_) if expects_name && text.starts_with("__") => text.split("  ").next().unwrap_or(text),
         None if key.is_serial() => first_word(text),
         _ if is_address(key, text) => text,
-        None => full_name(text).unwrap_or_else(|| first_word(text)),
+        None => full_name(text)
+            .or_else(|| inverted_name(text).filter(|name| given_names::has_given_name(name)))
+            .unwrap_or_else(|| first_word(text)),
         Some(rule) if rule.row.parts.is_some() => text,
         Some(rule) if rule.data_type.is_secret() => secret(text),
         Some(rule) => phrase(rule, text),

@@ -253,7 +253,11 @@ fn is_index_name(line: &str, header: &str) -> bool {
 /// Rejects prose, source code and tables without known keys, before anything is allocated.
 fn is_promising(header: Slice<'_>, rest: &Lines<'_>, candidate: &Candidate<'_, '_>) -> bool {
     let Some(next) = rest.peek() else { return false };
-    if !(has_gap(header.text) || looks_aligned(next.text, header.text)) || candidate.continues_code() {
+    let is_delimited = next.text.starts_with('|') || (next.text.contains('\t') && !has_gap(next.text));
+    if !(has_gap(header.text) || looks_aligned(next.text, header.text))
+        || is_delimited
+        || candidate.continues_code()
+    {
         return false;
     }
     let names_key = |phrase: &str| {

@@ -63,6 +63,7 @@ pub fn table_around(text: &str, value: Range<usize>, floor: usize) -> Option<Hea
     let mut lines = Lines::new(text, line_start(text, floor, value.start), Margin::None);
     let line = separator.next_row(&mut lines)?;
     let line = separator.with_earlier_lines(text, floor, line);
+    let is_failing_row = line.text.contains(FAILING_ROW);
     let mut start = line.start;
     let mut rows = vec![separator.split(text, line)];
     let width = rows[0].len();
@@ -87,7 +88,8 @@ pub fn table_around(text: &str, value: Range<usize>, floor: usize) -> Option<Hea
         rows.push(cells);
         end = line.end();
     }
-    Some(HeadlessTable { rows, end, may_be_prose: before.ends_with(", ") || after.starts_with(", ") })
+    let is_spaced = before.ends_with(", ") || after.starts_with(", ");
+    Some(HeadlessTable { rows, end, may_be_prose: is_spaced && !is_failing_row })
 }
 
 fn line_start(text: &str, floor: usize, end: usize) -> usize {

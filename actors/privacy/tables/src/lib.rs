@@ -238,7 +238,7 @@ fn emit<'t>(
     }
     for table in tables {
         if series::has_counts(&table, input.text) || table.emit(input.text, input.vocabulary, records) {
-            ranges.push(table.span());
+            ranges.extend(table.runs(input.text));
         }
     }
 }

@@ -148,6 +148,21 @@ impl<'t> Table<'t> {
         self.keys.len()
     }
 
+    /// Returns its span without the lines between its rows that may have a label and a value.
+    pub(super) fn runs(&self, text: &str) -> Vec<Range<usize>> {
+        let mut runs = Vec::new();
+        let mut run = self.span().start..self.header.span.end;
+        for row in &self.rows {
+            let between = text.get(run.end..row.span.start).unwrap_or_default();
+            if between.contains([':', '=']) && between.contains(char::is_alphabetic) {
+                runs.push(std::mem::replace(&mut run, row.span.clone()));
+            }
+            run.end = run.end.max(row.span.end);
+        }
+        runs.push(run);
+        runs
+    }
+
     pub(super) fn span(&self) -> Range<usize> {
         self.header.span.start..self.rows.last().unwrap_or(&self.header).span.end
     }
@@ -184,17 +199,19 @@ impl<'t> Table<'t> {
         }
     }
 
+    /// Returns whether a row has headings, also where the header has none.
+    pub(super) fn has_subheadings(&self, row: &Row<'_>, vocabulary: &dyn Vocabulary) -> bool {
+        let mut columns = self.header.texts().zip(row.texts()).skip(1);
+        let is_heading = |text: &str| shape::is_label(text) && !has_digit(text);
+        columns.any(|(above, text)| above.is_empty() && !text.is_empty())
+            && row.filled().all(is_heading)
+            && row.count_keys(vocabulary) > 1
+    }
+
     /// Adds the first row to the keys, if it has the headings below merged ones: `Name,` above `First,Last`. Returns whether it has.
     pub(super) fn join_subheadings(&mut self, vocabulary: &dyn Vocabulary) -> bool {
         let [row, _, ..] = &self.rows[..] else { return false };
-        let fills_gap = self
-            .header
-            .texts()
-            .zip(row.texts())
-            .skip(1)
-            .any(|(above, text)| above.is_empty() && !text.is_empty());
-        let is_heading = |text: &str| shape::is_label(text) && !has_digit(text);
-        if !fills_gap || !row.filled().all(is_heading) || row.count_keys(vocabulary) < 2 {
+        if !self.has_subheadings(row, vocabulary) {
             return false;
         }
         let mut merged = Cow::Borrowed("");

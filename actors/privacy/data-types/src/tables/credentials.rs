@@ -214,6 +214,9 @@ pub(super) static ROWS: &[Row] = &[
         .examples(&["Password - «Kx82aab!»", "**Password** «Kx82aabQ»", "pw «Wint3rgarten» user ann", "Password → «Winter2024»", "Log in with the password «p4ssw0rd».", "the password Base64Encoded", "password AES256"]),
     PASSWORD.at("password is ").alone(0.7, r#"(?i:password is) "(?<v>[a-z]{3,12}(?: [a-z]{3,12}){2,7})(?<r>")"#).check(|words| !validation::is_message("password", words))
         .examples(&["The password is \"«correct horse battery»\".", "The password is \"not valid for this\"."]),
+    // A rule of Redis's access control lists.
+    PASSWORD.at(" on >").alone(0.8, r#" on >(?<v>[^\s"'<>]{6,128})(?<r> [~+&a-])"#).check(plausible::password)
+        .examples(&["user worker on >«Wint3rx9» ~jobs:* +@all", "it goes on >twelve times"]),
     PASSWORD.at("pin ").alone(0.7, r"PIN (?:is )?(?<v>\d{4,6})(?<r>[^\d]|$)").examples(&["Her card has the PIN «4821».", "pin 1024", "PIN 13"]),
     PASSWORD.at("password is: ").alone(0.7, r"(?i:password is): +(?<v>[A-Za-z]{4,64})(?<r>\.?\r?(?:\n|$))").check(passwords::is_no_verdict)
         .examples(&["Your password is: «tiger»\nThanks", "The password is: invalid", "Your password is: too short"]),
@@ -249,7 +252,7 @@ pub(super) static ROWS: &[Row] = &[
     GENERIC.check(passwords::are_recovery_codes).fields("recovery code|backup code")
         .examples(&["recovery_code: «8f3k-2m9x»", "backup_codes: 10", "{\"recovery_codes\": \"«8f3k-29dk 77ab-c01z»\"}", "backup_codes: 10 codes left"]),
     GENERIC.check(plausible::random_key).fields("app key|application key|auth key|logged in key|nonce key|hmac key|aes key|fernet key|crypt key|\
-            cipher key|cookie key|validation key|decryption key|activation key|admin key|service key|service role key|subscription key|\
+            cipher key|cookie key|validation key|decryption key|activation key|admin key|service key|service role key|supabase service role|subscription key|\
             webhook key|deploy key|unseal key|openai key|stripe key|sendgrid key|mailgun key|\
             auth salt|logged in salt|nonce salt|hash salt|token salt|secret salt|security salt|encryption salt|pepper")
         .examples(&["APP_KEY=«base64:{a43}=»", "AUTH_SALT='«{a12}#! |;{a14}^&{a9}»'", "app_key: billing", "PUBLIC_KEY={a32}"]),

@@ -89,6 +89,8 @@ pub(super) static ROWS: &[Row] = &[
     // Programs also keep a file's name, a serial number or a driver's under these.
     PERSON.check(plausible::capitalised_name).fields("fname|sn|nickname|maiden|driver name|profile name")
         .examples(&["MAIDEN: «Byron»", "sn: «Byron»", "sn: ABCDEF", "fname='notes'", "fname='Notes.txt'", "driver_name: sqlite"]),
+    // Also Portuguese, and a unit.
+    PERSON.check(plausible::full_name).weak_fields("pt").examples(&["phone: 555 0132\nPt: «GORMLEY, UBBO»\n", "pt: Bom Dia"]),
     // Firms have partners too.
     PERSON.check(|name| plausible::full_name(name) && !places::names_place(name)).weak_fields("partner")
         .examples(&["phone: 555 0132\npartner: «Wystan Kell»\n", "phone: 555 0132\npartner: Northwind Traders\n"]),
@@ -198,7 +200,7 @@ pub(super) static ROWS: &[Row] = &[
         .examples(&["VIN «1M8GDM9AXKP042788»", "VIN 1M8GDM9A1KP042788"]),
 
     row("MEDICAL_RECORD_NUMBER", "a medical record number", HEALTH).shape(ANY_NUMBER).check(is_long).context("mrn|medical record|patient id|patient number")
-        .fields("mrn|mrn id|medical record|patient id|patient number|chart no|chart number|hospital no|hospital number|patient no")
+        .fields("mrn|mrn id|med rec|medical record|patient id|patient number|chart no|chart number|hospital no|hospital number|patient no")
         .examples(&["MRN «A-0048213»", "patient_id: 7"]),
     // A merge request's number is shorter.
     row("MEDICAL_RECORD_NUMBER", "", HEALTH).shape(ANY_NUMBER).check(|value| checksums::digits(value).len() >= 7).fields("mr no|mr number")
@@ -214,6 +216,8 @@ pub(super) static ROWS: &[Row] = &[
     row("US_MBI", "a Medicare beneficiary identifier", HEALTH)
         .alone(0.6, r"[1-9][AC-HJKMNP-RT-Y][AC-HJKMNP-RT-Y\d]\d-?[AC-HJKMNP-RT-Y][AC-HJKMNP-RT-Y\d]\d-?[AC-HJKMNP-RT-Y]{2}\d\d")
         .examples(&["«1EG4-TE5-MK73»", "1SG4-TE5-MK73"]),
+    row("US_MBI", "", HEALTH).shape(ANY_NUMBER).check(is_long).fields("medicare id|medicare beneficiary id|mbi")
+        .examples(&["Medicare ID: «1EG4-TE5-MK73»", "mbi: none"]),
     row("US_NPI", "a US national provider identifier", HEALTH).shape(r"[12]\d{9}").check(checksums::us_npi).named("npi|national provider")
         .examples(&["NPI «1234567893»", "NPI 1234567894"]),
     row("MEDICAL_LICENSE", "a DEA registration number", HEALTH).shape(r"[A-Z][A-Z9]\d{7}").check(checksums::us_dea).named("dea|medical license")

@@ -63,6 +63,15 @@ pub(super) fn implied_key(heading: &str, value: &str) -> Option<&'static str> {
     }
 }
 
+/// Returns whether a number is written as American insurers write their members': `XEA901442817`.
+fn has_form_of_health_plan(value: &str) -> bool {
+    let digits = value.trim_start_matches(|first: char| first.is_ascii_uppercase());
+    value.len() - digits.len() == "XEA".len()
+        && digits.len() >= "901442817".len()
+        && !digits.starts_with('0')
+        && plausible::is_digits(digits)
+}
+
 impl<'d> Evidence<'d> {
     pub(super) fn implied_number(&mut self, scope: &Scope<'d>, leaf: &Leaf<'_>) {
         let key = implied_key(Self::key_text(&self.labels, scope, leaf), leaf.text).unwrap_or_default();
@@ -80,7 +89,7 @@ impl<'d> Evidence<'d> {
         let is_any_document =
             ["document", "member", "subscriber", "policy"].into_iter().any(has) && !has("insurance");
         let needs = match rule.row.name {
-            _ if is_any_document => Needs::BirthDate,
+            _ if is_any_document && !has_form_of_health_plan(leaf.text) => Needs::BirthDate,
             "US_BANK_NUMBER" => Needs::Payee,
             _ => Needs::NameOrBirthDate,
         };

@@ -1063,3 +1063,53 @@ fn a_short_year_after_an_apostrophe_and_a_parted_mc_stay_hidden() {
         "[PERSON], [DATE_OF_BIRTH] or [DATE_OF_BIRTH]"
     );
 }
+
+#[test]
+fn a_line_with_commas_heads_no_labelled_lines() {
+    check_texts(&[
+        "Redwood Clinic, Main Street, Eureka\n\nPatient: «PERSON Philippa Gormley»\nAddress: «LOCATION 63 Cypress Avenue, Trinidad, CA 95570»\n",
+        "Phone, Fax, Email\n\nPatient: «PERSON Philippa Gormley»\nAddress: «LOCATION 63 Cypress Avenue, Trinidad, CA 95570»\n",
+        "id,city\n1,Leeds\n\nPatient: «PERSON Philippa Gormley»\nAddress: «LOCATION 63 Cypress Avenue, Trinidad, CA 95570»\n",
+        "id,name\n1,Widget\nLast name: «PERSON Gormley»\n2,Gadget\n",
+        "sku,price,city\n1,2,Leeds\nFirst name   Last name   Plan\n«PERSON Philippa»     «PERSON Gormley»     gold\n«PERSON Tamsin»       «PERSON Vosper»      free\n",
+        "Patient    Information\n| First name | Last name |\n|---|---|\n| «PERSON Philippa» | «PERSON Gormley» |\n",
+    ]);
+}
+
+#[test]
+fn an_address_leaves_its_quotes_alone() {
+    check_texts(&[
+        "address: '«LOCATION Hauptstraße 4, 60311 Frankfurt am Main»'\nemail: «EMAIL_ADDRESS a@example.org»\n",
+        "INSERT INTO c (address, email) VALUES ('«LOCATION Hauptstraße 4, 60311 Frankfurt am Main»', '«EMAIL_ADDRESS a@example.org»');",
+        "[{'address': '«LOCATION Hauptstraße 4, 60311 Frankfurt am Main»', 'email': '«EMAIL_ADDRESS a@example.org»'}]",
+    ]);
+}
+
+#[test]
+fn the_labels_of_a_clinic() {
+    check_texts(&[
+        "Pt: «PERSON GORMLEY, PHILIPPA»   MRN: «MEDICAL_RECORD_NUMBER 3309915»",
+        "RE: «PERSON Gormley, Philippa»\nDOB: «DATE_OF_BIRTH 04/23/1961»\n",
+        "Med Rec #: «MEDICAL_RECORD_NUMBER 3309915»",
+        "Patient: «PERSON Philippa Gormley»   Member ID: «HEALTH_INSURANCE_ID XEA901442817»",
+    ]);
+}
+
+#[test]
+fn merged_headings_count_above_better_known_ones() {
+    check_texts(&[
+        "Name,,Contact,,Birth\nFirst,Last,Email,Phone,Date\n«PERSON Oriel»,«PERSON Vantongeren»,«EMAIL_ADDRESS a@example.org»,«PHONE_NUMBER 0171 5550123»,«DATE_OF_BIRTH 1981-03-14»\n",
+    ]);
+}
+
+#[test]
+fn vietnamese_names_in_two_columns() {
+    check_texts(&["Tên,Họ,Email\n«PERSON Lan»,«PERSON Nguyễn»,«EMAIL_ADDRESS a@example.org»\n"]);
+}
+
+#[test]
+fn a_failing_row_is_no_sentence() {
+    check_texts(&[
+        "DETAIL:  Failing row contains (7, «PERSON Sarah», «PERSON Miller», «EMAIL_ADDRESS a@example.org», «DATE_OF_BIRTH 1981-03-14», null).",
+    ]);
+}

@@ -457,3 +457,10 @@ fn a_map_of_fields_has_no_values() {
         "import x from \"x\";\nenum Step { FirstName = \"STEP_1\" }\nconst a = { firstName: \"person\" };\nconst b = { \"phone\": \"customfield_10042\", \"dob\": \"customfield_10043\" };\n",
     ]);
 }
+
+#[test]
+fn a_new_user_of_django_has_a_password() {
+    check_texts(&[
+        "User.objects.create_user(\"bob\", \"«EMAIL_ADDRESS bob@example.org»\", \"«PASSWORD Vq7mKd29xTz4»\")",
+    ]);
+}

@@ -132,7 +132,12 @@ impl<'t, 'v> Body<'t, 'v> {
             let has_breaks = row.span.end > line.end() && row.cells.len() > 1;
             let fits = is_odd && (model.fits(&row) || (gap == Gap::Text && model.begins_alike(&row)));
             let is_row = has_breaks || !other_readings.is_empty() || fits;
-            match if is_row { Kind::Row } else { self.kind(&row, gap, &lines) } {
+            let kind = match is_row {
+                _ if !has_breaks && self.is_labelled(line.text) => Kind::Other,
+                true => Kind::Row,
+                false => self.kind(&row, gap, &lines),
+            };
+            match kind {
                 Kind::Row => {
                     self.table.rows.append(&mut fragments);
                     self.table.rows.push(row);
@@ -194,6 +199,16 @@ impl<'t, 'v> Body<'t, 'v> {
         (has_field_name || heads_address) && row.count_keys(self.vocabulary) > 1
     }
 
+    /// Returns whether a line is a known label and its value, whose commas are those of a sentence: `Address: 12 Fore St, Truro`.
+    fn is_labelled(&self, line: &str) -> bool {
+        let Some((label, _)) = line.split_once(':') else { return false };
+        let label = label.trim_matches([' ', '-', '*', '_']);
+        self.dialect.delimiter == b','
+            && !label.contains(',')
+            && line.split(',').skip(1).all(|part| part.starts_with(' '))
+            && shape::is_key(label, self.vocabulary)
+    }
+
     fn is_before_short_line(&self, rest: &Lines<'_>) -> bool {
         let count = |line: &str| memchr::memchr_iter(self.dialect.delimiter, line.as_bytes()).count();
         rest.peek().is_some_and(|next| count(next.text) + 1 < self.table.width())
@@ -207,6 +222,15 @@ impl<'t, 'v> Body<'t, 'v> {
     fn kind(&self, row: &Row<'_>, gap: Gap, rest: &Lines<'_>) -> Kind {
         let first = row.first();
         if row.cells.len() == 1 {
+            // The header of a table that is aligned by spaces.
+            if first
+                .split("  ")
+                .filter(|text| shape::is_key(text.trim_ascii(), self.vocabulary))
+                .nth(1)
+                .is_some()
+            {
+                return Kind::NextHeader;
+            }
             let is_value = first.starts_with(char::is_alphanumeric) && shape::is_data(first);
             return match gap {
                 Gap::None if is_value && self.is_like_cell_above(first) => Kind::Row,
@@ -281,12 +305,26 @@ impl<'t, 'v> Body<'t, 'v> {
         has_codes && row.has_headings(self.vocabulary) && row.count_keys(self.vocabulary) > self.known
     }
 
+    /// Returns whether the header may be the merged headings above a row, and is no title with a date or a label.
+    fn groups_columns(&self, row: &Row<'_>) -> bool {
+        let is_word = |text: &str| !has_digit(text) && !text.contains(':');
+        row.cells.len() == self.table.width() && self.table.header.texts().all(is_word)
+    }
+
     /// Returns whether a row is the header of another table. In doubt it isn't, since the rows after it would lose their keys.
     fn is_next_header(&self, row: &Row<'_>, gap: Gap, rest: &Lines<'_>) -> bool {
         let is_heading =
             |text: &str| !text.starts_with(|c: char| c.is_ascii_digit()) && shape::is_label(text);
         let has_fields = self.table.names_fields() || self.table.describes_first_column();
         if gap == Gap::None && row.cells.len() <= self.table.width() && has_fields {
+            return false;
+        }
+        if self.table.rows.is_empty()
+            && self.named > 1
+            && gap == Gap::None
+            && self.table.has_subheadings(row, self.vocabulary)
+            && self.groups_columns(row)
+        {
             return false;
         }
         if self.table.rows.is_empty() && self.explains_codes(row) {

@@ -63,7 +63,10 @@ fn is_capitalised(part: &str) -> bool {
 
 /// Returns the shortest street that a text ends with.
 fn street_ending(text: &str) -> Option<&str> {
-    let part = text.rsplit([',', '\n']).next()?;
+    let part = text.rsplit(|sign| ",\n([{<>\"`=:;|".contains(sign)).next()?;
     let starts = part.rmatch_indices(' ').map(|(at, _)| at + 1).chain([0]);
-    starts.take(MAX_STREET_WORDS).map(|start| &part[start..]).find(|street| is_address(street))
+    starts
+        .take(MAX_STREET_WORDS)
+        .map(|start| part[start..].trim_start_matches(|first: char| !first.is_alphanumeric()))
+        .find(|street| is_address(street))
 }

@@ -27,7 +27,7 @@ pub(super) enum Call<'t> {
     Maps,
     /// It takes a user and her password: `login("ada", "x")`.
     LogsIn,
-    /// It takes a database, a user and her password: `new PDO(dsn, "app", "x")`.
+    /// Its third argument is a password: `new PDO(dsn, "app", "x")`.
     Connects,
     /// Its second argument is a key: `jwt.sign(claims, "x", options)`.
     Signs,
@@ -117,6 +117,7 @@ pub(super) fn call(path: &str) -> Call<'_> {
         _ if HASHERS.contains(&name) => Call::Hashes,
         "mysqli" | "mysqli_connect" | "mysql_connect" | "PDO" | "getConnection" | "Sequelize" | "FTP"
         | "FTP_TLS" => Call::Connects,
+        "create_user" | "create_superuser" if is_owned_by(&["objects."]) => Call::Connects,
         "connect" if is_owned_by(&["DBI", "mysql", "MySQL", "pymssql"]) => Call::Connects,
         "begin" | "softAP" if owner == "WiFi." => Call::LogsIn,
         "sign" | "verify" | "encode" | "decode" if is_owned_by(&["jwt.", "JWT.", "JWT::"]) => Call::Signs,
