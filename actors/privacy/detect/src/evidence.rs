@@ -67,7 +67,7 @@ use crate::{
     plain_spelling,
     qualifier::{self, Qualified},
     schema::Declared,
-    staff,
+    second_parties, staff,
 };
 
 /// The members whose strings continue from chunk to chunk of a stream.
@@ -249,6 +249,7 @@ impl<'d> Evidence<'d> {
         let fields = self.layout.rows().chain(self.fields).collect();
         self.layout.assign(findings);
         staff::assign(findings);
+        second_parties::assign(findings);
         one_person::assign(fields, findings);
     }
 

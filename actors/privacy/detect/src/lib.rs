@@ -34,6 +34,7 @@ mod parts;
 mod qualifier;
 mod remembered;
 mod schema;
+mod second_parties;
 mod slots;
 mod splice;
 mod staff;

@@ -2,7 +2,7 @@
 
 use std::sync::LazyLock;
 
-use aesp_data_types::rule::list;
+use aesp_data_types::rule::{is_among, list};
 use aesp_values::mailbox::Mailbox;
 use ahash::AHashMap;
 
@@ -14,15 +14,19 @@ const WORDS: &str = "therapist|physio|physiotherapist|counsellor|counselor|psych
     technician|engineer|installer|inspector|cleaner|stylist|guide|landlord|broker|accountant|consultant|attorney|lawyer|solicitor|officer|\
     handler|adjuster|clerk|cashier|interviewer|coordinator|staff";
 
+/// A row may have no address but theirs, and then goes with that.
+const COMPANIONS: [&str; 9] =
+    ["parent", "sponsor", "buddy", "referee", "reference", "witness", "host", "nominee", "relative"];
+
 /// How much of a record's names is compared, so that time stays linear.
 const MAX_NAME_BYTES: usize = 128;
 
 static STAFF: LazyLock<Vec<Qualifier>> =
     LazyLock::new(|| list(WORDS).map(|word| first_word(Qualifier::of(&format!("{word} email")))).collect());
 
-/// Returns whether a key of one word names such a person.
+/// Returns whether a key of one word names such a person, or another who goes with a record's own.
 pub(crate) fn is_word(key: &str) -> bool {
-    STAFF.contains(&Qualifier::Prefix { word: hash(key), rest: 0 })
+    STAFF.contains(&Qualifier::Prefix { word: hash(key), rest: 0 }) || is_among(&COMPANIONS, key)
 }
 
 fn first_word(qualifier: Qualifier) -> Qualifier {

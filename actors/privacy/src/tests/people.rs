@@ -445,6 +445,22 @@ async fn a_providers_erasure_leaves_her_patients_values() {
 }
 
 #[tokio::test]
+async fn a_second_person_with_a_name_and_an_address_is_erased_alone_whatever_his_role() {
+    for [name, address] in [["sponsor", "sponsor_email"], ["onboarder_name", "onboarder_email"]] {
+        let fixture = Fixture::new().await;
+        let text = format!(
+            "name,dob,email,{name},{address}\nAda Byron,1980-02-03,{ADA},Laura Jansen,lj@example.org\n"
+        );
+        let tokens = fixture.tokenized(SESSION, &json!({ "text": text })).await;
+        let cells = Vec::from_iter(tokens["text"].as_str().unwrap().lines().nth(1).unwrap().split(','));
+        fixture.erase("lj@example.org").await.unwrap();
+        for (column, cell) in cells.into_iter().enumerate() {
+            assert_eq!(fixture.reverses(SESSION, &json!(cell)).await, column < 3, "{name} {column}");
+        }
+    }
+}
+
+#[tokio::test]
 async fn her_address_in_a_files_name_is_erased_with_her() {
     let fixture = Fixture::new().await;
     let listing = json!({ "text": format!("invoice_2026-03_{ADA}.pdf") });
