@@ -138,7 +138,10 @@ impl Person<'_> {
         if self.has_address_of(other) || other.has_address_of(self) {
             let is_of_other_age =
                 self.birth_year.zip(other.birth_year).is_some_and(|(own, theirs)| own != theirs);
-            self.name.is_other_person(&other.name, !is_of_other_age)
+            // The answer to a look-up by her address may be about her child.
+            self.address.is_some()
+                && other.address.is_some()
+                && self.name.is_other_person(&other.name, !is_of_other_age)
         } else if self.name.is_full() && other.name.is_full() {
             self.name.differs_from(&other.name)
         } else {

@@ -24,6 +24,8 @@ const PLAIN_WORDS: &str = "first last middle full given family maiden display le
 static PLAIN: LazyLock<AHashSet<u32>> = LazyLock::new(|| PLAIN_WORDS.split(' ').map(hash).collect());
 /// In a patient's record these are somebody else's.
 const OF_CLINICIANS: [&str; 2] = ["US_NPI", "MEDICAL_LICENSE"];
+/// Whom records are about.
+const SUBJECTS: [&str; 7] = ["customer", "employee", "patient", "client", "member", "applicant", "candidate"];
 const GIVEN_WORDS: [&str; 8] =
     ["first", "firstname", "middle", "given", "forename", "vorname", "voornaam", "prénom"];
 /// The keys of an address whose number counts lines, and not people.
@@ -40,6 +42,8 @@ pub(crate) struct Path {
     field: u32,
     /// Of the words that may name somebody, and the places in lists of records; 0 if there are none.
     party: u32,
+    /// The same without a word such as `customer`, which before a name says what the record's own person is.
+    party_of_name: u32,
     /// Whether the last key asks for given names, of which a person may have several.
     is_given_name: bool,
 }
@@ -56,12 +60,30 @@ impl Path {
     pub(crate) fn of(name: &str) -> Self {
         let name = if name.len() > MAX_KEY_BYTES { "unknown" } else { name };
         let words = std::iter::successors(next_word(name), |(_, rest)| next_word(rest));
-        let party = words.map(|(word, _)| word).filter(|word| !is_plain_word(word)).map(hash).fold(0, mix);
+        let words = words.map(|(word, _)| word).filter(|word| !is_plain_word(word));
+        let is_subject = words.clone().all(|word| is_among(&SUBJECTS, word));
+        let party = words.map(hash).fold(0, mix);
         let number = name.bytes().filter(u8::is_ascii_digit).map(u32::from).fold(0, mix);
         let letters = hash(name);
-        let party = if number != 0 && counts_people(name) { mix(party, number) } else { party };
+        let is_numbered = number != 0 && counts_people(name);
+        let party = if is_numbered { mix(party, number) } else { party };
+        let party_of_name = if is_subject && !is_numbered { 0 } else { party };
         let is_given_name = next_word(name).is_some_and(|(first, _)| is_among(&GIVEN_WORDS, first));
-        Self { field: mix(letters, number), party, is_given_name }
+        Self { field: mix(letters, number), party, party_of_name, is_given_name }
+    }
+
+    fn of_party(party: u32) -> Self {
+        Self { party, party_of_name: party, ..Self::default() }
+    }
+
+    /// Returns this step after others.
+    fn below(self, outer: Self) -> Self {
+        Self {
+            field: mix(outer.field, self.field),
+            party: mix(outer.party, self.party),
+            party_of_name: mix(outer.party, self.party_of_name),
+            ..self
+        }
     }
 }
 
@@ -72,15 +94,12 @@ impl Field {
 
     /// A row or a cell that says whose it is by an id, of which this is the hash.
     pub(crate) fn with_id(id: u64, span: Range<usize>) -> Self {
-        Self {
-            span,
-            path: Path { party: id.to_le_bytes().map(u32::from).into_iter().fold(0, mix), ..Path::default() },
-        }
+        Self { span, path: Path::of_party(id.to_le_bytes().map(u32::from).into_iter().fold(0, mix)) }
     }
 
     /// A list's item. The items of a list of plain values all have the position 0.
     pub(crate) fn item(position: usize, span: Range<usize>) -> Self {
-        Self { span, path: Path { party: u32::try_from(position).unwrap_or(u32::MAX), ..Path::default() } }
+        Self { span, path: Path::of_party(u32::try_from(position).unwrap_or(u32::MAX)) }
     }
 }
 
@@ -155,9 +174,7 @@ fn values(mut fields: Vec<Field>, findings: &[Finding]) -> Vec<Value<'_>> {
         while let Some(Field { span, path }) = fields.next_if(|field| field.span.start <= start) {
             if span.end > start {
                 let outer = open.last().map(|field| field.path).unwrap_or_default();
-                let path =
-                    Path { field: mix(outer.field, path.field), party: mix(outer.party, path.party), ..path };
-                open.push(Field { span, path });
+                open.push(Field { span, path: path.below(outer) });
             }
         }
         let path = open.last().map(|field| field.path).unwrap_or_default();
@@ -169,9 +186,16 @@ fn values(mut fields: Vec<Field>, findings: &[Finding]) -> Vec<Value<'_>> {
 
 /// The values of one party must be all there are. The others may repeat them, as an MCP result's text repeats its structured content.
 fn is_one_person(record: &[&Value<'_>]) -> bool {
+    let with_plain_names = |value: &Value<'_>| {
+        if value.finding.data_type.name == "PERSON" { value.path.party_of_name } else { value.path.party }
+    };
+    has_whole_party(record, |value| value.path.party) || has_whole_party(record, with_plain_names)
+}
+
+fn has_whole_party(record: &[&Value<'_>], party: impl Fn(&Value<'_>) -> u32) -> bool {
     let mut parties = BTreeMap::<u32, Vec<&Value<'_>>>::new();
     for value in record {
-        parties.entry(value.path.party).or_default().push(value);
+        parties.entry(party(value)).or_default().push(value);
     }
     let texts = |values: &[&Value<'_>]| {
         values.iter().map(|value| value.finding.value.as_str()).collect::<AHashSet<_>>().len()

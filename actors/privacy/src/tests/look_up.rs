@@ -41,6 +41,16 @@ async fn values_to_review(fixture: &Fixture) -> Vec<String> {
 }
 
 #[tokio::test]
+async fn looking_up_her_dependants_does_not_make_her_address_a_shared_one() {
+    let fixture = Fixture::new().await;
+    let own = json!({ "name": "Ada Byron", "email": ADA, "phone": PHONE, "dob": "1980-02-03" });
+    fixture.tokenized(SESSION, &own).await;
+    let query = json!({ "sql": format!("SELECT * FROM kin WHERE id = (SELECT id FROM staff WHERE email = '{ADA}')") });
+    look_up(&fixture, &query, &json!({ "full_name": "Jory Hosken", "dob": "2015-04-08" })).await;
+    assert!(fixture.is_one_person(ADA, ADA).await);
+}
+
+#[tokio::test]
 async fn an_answer_without_her_identifier_is_reviewed_and_erased_with_her() {
     let record = json!({ "last_name": "Byron", "notes": "moved in May" });
     let with_phone = json!({ "last_name": "Byron", "phone": PHONE });

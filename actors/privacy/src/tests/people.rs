@@ -434,6 +434,21 @@ async fn a_key_that_names_an_identifiers_type_shows_no_second_person() {
 }
 
 #[tokio::test]
+async fn a_customers_or_an_employees_name_beside_plain_keys_is_hers() {
+    let fixture = Fixture::new().await;
+    for (heading, certain) in [("Employee Name", 3), ("customer", 3), ("student_name", 1)] {
+        let data = fixture.call(SESSION).await;
+        let json = json!({ "text": format!("{heading},Email,DOB\nAda Byron,{ADA},1980-01-07\n") })
+            .to_string()
+            .into_bytes();
+        let findings = data.detector.scan(&json, &Hints::default()).unwrap();
+        let parts =
+            parts_of(&data.keys, &json, &findings, fixture.subject(ADA).await, false, &LookUp::default());
+        assert_eq!(parts.certain.values.len(), certain, "{heading}");
+    }
+}
+
+#[tokio::test]
 async fn a_providers_erasure_leaves_her_patients_values() {
     let fixture = Fixture::new().await;
     let row = json!({ "patient_name": "Abel Knox", "mrn": "3664411", "provider": "Dr Lotte Jansen", "provider_email": "ljansen@clinic.example" });
