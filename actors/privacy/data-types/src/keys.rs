@@ -99,10 +99,11 @@ fn has_letters(key: &[u8]) -> bool {
     key.iter().any(|byte| byte.is_ascii_alphabetic() || !byte.is_ascii())
 }
 
-/// Returns a key without the number at its end, if it has one.
+/// Returns a key without the number or the year at its end, if it has one.
 fn without_number(key: &[u8]) -> Option<&[u8]> {
     let start = run_start(key, key.len(), MAX_NUMBER_DIGITS + 1, |byte| byte.is_ascii_digit());
-    (1..=MAX_NUMBER_DIGITS).contains(&(key.len() - start)).then_some(&key[..start])
+    let is_year = matches!(key[..], [.., b' ' | b'_', b'2', b'0', _, _]) && key.len() - start == "2026".len();
+    (is_year || (1..=MAX_NUMBER_DIGITS).contains(&(key.len() - start))).then_some(&key[..start])
 }
 
 /// Returns a heading without the note at its end, if it has one: `Date of birth (DD/MM/YYYY)`.

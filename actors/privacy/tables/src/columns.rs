@@ -295,7 +295,9 @@ impl Gutters<'_> {
         if self.is_right_aligned {
             return cells_end_with(word, self.rows) && !is_compound;
         }
-        let has_numbers = below(word).all(|cell| cell.slice(self.text).text.parse::<f64>().is_ok());
+        // The groups of `JK 48 29 17 C` are no column of numbers.
+        let has_numbers = below(word).all(|cell| cell.slice(self.text).text.parse::<f64>().is_ok())
+            && self.rows.iter().all(|row| words::within(row, word.left..word.right).len() < 2);
         let is_likely = is_wide || has_numbers || (self.is_narrow && self.rows.len() > 1);
         below(next).next().is_some() && is_likely && !is_compound
     }

@@ -31,9 +31,21 @@ pub(super) fn has_counting_word(key: &[u8]) -> bool {
     })
 }
 
+/// Returns whether a value has cents and is below a million, as a payslip's `Social Security` is.
+#[inline]
+fn is_amount(value: &str) -> bool {
+    let [whole @ .., b'.', b'0'..=b'9', b'0'..=b'9'] = value.as_bytes() else { return false };
+    let whole = whole.strip_prefix(b"$").unwrap_or(whole);
+    let digits = whole.iter().filter(|byte| byte.is_ascii_digit()).count();
+    (1..="999999".len()).contains(&digits) && whole.iter().all(|byte| matches!(byte, b'0'..=b'9' | b','))
+}
+
 impl Key<'_> {
-    /// Returns whether a value under this key is a count or a share, and not the field itself.
+    /// Returns whether a value under this key is a count, a share or an amount, and not the field itself.
     pub fn is_count(&self, value: &str) -> bool {
+        if is_amount(value) && self.rules.first().is_some_and(|rule| rule.data_type.identifies) {
+            return true;
+        }
         if !self.may_count {
             return false;
         }

@@ -49,7 +49,7 @@ pub(super) static ROWS: &[Row] = &[
             my number|emergency contact|next of kin|sms|whatsapp|hotline|landline|voicemail|telefon|teléfono|téléphone|telefone|telefono|\
             mob|mobil|handy|telefax|durchwahl|rufnummer|tél|móvil|celular|cellulare|telefoon|mobiel")
         .fields("iphone|mobile|cell|tel|fax|pager|landline|msisdn|whatsapp|contact number|contact no|name and number|caller id|callback number|telno|telnr|mobileno|\
-            from number|to number|caller number|calling number|called number|dialled number|dialed number|wa id|sms number|mob|ph nbr|ph nr|ph no|ph num|phn num|phn no|phn nbr|phone day|hm phn|wk phn|home phn|work phn|cell phn|hm ph|wk ph|home ph|work ph|cell ph|mobile ph|bus ph")
+            from number|to number|caller number|calling number|called number|dialled number|dialed number|dial number|wa id|sms number|mob|ph nbr|ph nr|ph no|ph num|phn num|phn no|phn nbr|phone day|hm phn|wk phn|home phn|work phn|cell phn|hm ph|wk ph|home ph|work ph|cell ph|mobile ph|bus ph")
         .examples(&["Call me on «5550 1234».", "«555 0132» (mobile)", "Mobil «0171/5550124»", "cell=«4155550132»", "phone bought 2024-01-15", "'phone': None, 'order': 12345678"]),
     PHONE.shape(r"0[1-9]\d{1,4} / \d{2,8}(?:[ -]\d{1,4}){0,3}").check(plausible::phone).context("phone|telephone|tel|mobile|mobil|fax|telefon|telefax")
         .examples(&["Tel. «0171 / 555 01 23»", "Tel.: «0171 / 555 01 23»", "Fax «030 / 123 456 79»", "page 030 / 123 456 79"]),
@@ -65,7 +65,7 @@ pub(super) static ROWS: &[Row] = &[
         .examples(&["caller: «07700900444»", "callee: main"]),
     // Alone it also measures acidity.
     PHONE.check(|value| plausible::phone(value) && !value.contains(char::is_alphabetic)).fields("ph").weak_fields("phn").examples(&["Ph: «4155550132»", "ph: 7.4"]),
-    PERSON.check(couples::name_or_couple).weak_fields("name|display name|first|last|middle|given|family|cn|common name|fname|fn|ln|nickname|known as|aka|former name|previous name|second name|card name")
+    PERSON.check(couples::name_or_couple).weak_fields("name|display name|fore|sur|first|last|middle|given|family|cn|common name|fname|fn|ln|nickname|known as|aka|former name|previous name|second name|card name")
         .fields("first name|last name|middle name|given name|christian name|family name|surname|forename|maiden name|legal name|real name|preferred name|\
             lname|mname|pt name|name first|name last|name middle|last name prev|name on card|additional name|ename|cust fnm|cust lnm|emp fnm|emp lnm|first nm|first nme|frst nm|fst nm|gvn nm|last nm|last nme|lst nm|middle nm|mid nm|nachn|file as|gecos|ship name|credit card name|cc name|unstructured name")
         .examples(&["firstName: «Ada»", "customer_name='«Ada de Byron»'", "Name: «Ada Byron»\nBorn: 1815", "file_name: Report", "first_name: None"]),
@@ -175,6 +175,11 @@ pub(super) static ROWS: &[Row] = &[
     row("US_BANK_NUMBER", "", IDENTIFIER).at("sort code")
         .alone(0.9, r"(?i:sort code)[:\s]{1,3}\d\d[- ]?\d\d[- ]?\d\d[,;.\s]{1,4}(?i:account|acc|a/c)[.:#\s]{1,3}(?<v>\d{8})(?<r>)\b")
         .examples(&["Sort code: 20-00-00\nA/C: «12345678»", "Sort code 20-00-00 Account «12345678»"]),
+    row("US_BANK_NUMBER", "", IDENTIFIER).shape(r"\d{8,17}").context("to checking|to savings|a/c no|a/c number")
+        .examples(&["Deposited to Checking «000483920117»", "My new a/c no. is «43829106».", "checking 48392011 files"]),
+    // An account without an IBAN in ISO 20022.
+    row("US_BANK_NUMBER", "", IDENTIFIER).at("<CdtrAcct>|<DbtrAcct>").alone(0.9, r"<[A-Za-z]{4}Acct>\s{0,40}<Id>\s{0,40}<Othr>\s{0,40}<Id>(?<v>\d{6,17})(?<r></)")
+        .examples(&["<CdtrAcct><Id><Othr><Id>«43829105»</Id></Othr></Id></CdtrAcct>"]),
     // OFX on one line, whose tags don't close.
     row("US_BANK_NUMBER", "", IDENTIFIER).at("<ACCTID>").alone(0.9, r"<ACCTID>(?<v>\d{6,17})<[A-Z](?<r>)")
         .examples(&["<BANKACCTFROM><ACCTID>«884512009»<ACCTTYPE>CHECKING"]),

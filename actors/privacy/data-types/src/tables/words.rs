@@ -35,7 +35,7 @@ const ROLES: [(Role, &str); 7] = [
     (
         Role::Person,
         "billing|shipping|billing details|mailing|delivery|profile|individual|client|lead|driver|assistant|emergency|your|birth|\
-         customer party|buyer trade party|ship to trade party|customer ref|employee ref|cust|emp|empl|mbr|rep|representative|advisor|adviser|cdtr|dbtr|initg pty|ctct dtls|ownr|invcr|invcee",
+         customer party|buyer trade party|ship to trade party|customer ref|employee ref|cust|emp|empl|ee|mbr|rep|representative|advisor|adviser|cdtr|dbtr|initg pty|ctct dtls|ownr|invcr|invcee",
     ),
     (
         Role::Thing,
@@ -71,7 +71,7 @@ const SUFFIXES: &str = "c|pc|x|y|v|dt|txt|str|keyword|optional|confirm|confirmat
     enc|encrypted|b64|base64|e164|yomi|kana|other|alt|alternate|personal|private|office|prod|production|staging|stage|dev|development|\
     test|qa|uat|local|live|clean|cleaned|normalized|normalised|lower|upper|of|of the|for|de|del|de la|de l|du|do|da|di|della|des|der|van|\
     en|ar|fr|es|pt|nl|ru|he|fa|hi|th|ja|zh|ko|latin|kanji|romaji|pinyin|parsed|utc|daytime|evening|right|orig|original|at birth|\
-    norm|std|standardized|standardised|snapshot|tx|raw|ascii|folded|trimmed|sortable|legacy|prev|previous";
+    norm|std|standardized|standardised|snapshot|tx|raw|ascii|folded|trimmed|sortable|legacy|prev|previous|ytd|mtd|usd|eur|gbp|chf|cad|aud";
 
 /// What systems add to the beginning of a key.
 const PREFIXES: &str = "u|x|c|m|cf|tb|txt|str|fld|col|attr|input|field|custom|custrecord|custentity|custbody";

@@ -1113,3 +1113,22 @@ fn a_failing_row_is_no_sentence() {
         "DETAIL:  Failing row contains (7, «PERSON Sarah», «PERSON Miller», «EMAIL_ADDRESS a@example.org», «DATE_OF_BIRTH 1981-03-14», null).",
     ]);
 }
+
+#[test]
+fn the_files_of_a_payroll() {
+    check_texts(&[
+        "<e><field id=\"dateOfBirth\">«DATE_OF_BIRTH 1986-03-14»</field><field id=\"ssn\">«US_SSN 536904399»</field></e>",
+        "Employee No.   Process Date   National Insurance Number\n1041           31/12/2026     «UK_NINO JK 48 29 17 C»\n",
+        "<Name><Fore>«PERSON Alan»</Fore><Sur>«PERSON Whitlock»</Sur></Name>",
+        "«PERSON Mrs. Adaeze Okonkwo»      This Period\n«LOCATION 18 Larkspur Lane»         Total Gross Pay  4104.17\n«LOCATION Shipley»                  Gross for Tax    4104.17\n«LOCATION BD17 2AD»\n",
+    ]);
+}
+
+#[test]
+fn an_amount_is_no_identifier() {
+    check_texts(&[
+        "Employee Name,Gross,Social Security,Phone\n«PERSON Ada Okonkwo»,4104.17,254.46,125.00\n",
+        "Medicare: 59.51\nEmployee Social Security: 1,254.46\nNet: 5\n",
+        "ssn,plan\n«US_SSN 536904399».00,gold\n",
+    ]);
+}

@@ -31,6 +31,8 @@ const LABELS: [&str; 12] = [
     "type",
     "kind",
 ];
+/// The elements whose `id` may name their value.
+const FIELDS: [&str; 6] = ["field", "column", "attribute", "property", "entry", "value"];
 /// The attributes of HTML's elements that may name a value.
 const HTML_LABELS: [&str; 3] = ["itemprop", "name", "property"];
 /// A class with such an ending says where an element stands, and not what it holds.
@@ -231,7 +233,8 @@ impl<'t> Elements<'_, 't, '_> {
     fn label(&self, index: usize, has_value_child: bool) -> Option<&'t str> {
         let tree = self.tree;
         let node = &tree.nodes[index];
-        let attribute = self.known_attribute(node, &LABELS);
+        let by_id = || node.is_named(&FIELDS).then(|| self.known_attribute(node, &["id"]))?;
+        let attribute = self.known_attribute(node, &LABELS).or_else(by_id);
         if attribute.is_some() || !has_value_child {
             return attribute;
         }

@@ -12,6 +12,8 @@ const MAX_BLOCK_LINES: usize = 6;
 /// How many lines with a phone number or a mail address may stand above an address.
 const MAX_CONTACT_LINES: usize = 4;
 const MAX_NAME_BYTES: usize = 48;
+/// The least that stands between two columns of a page.
+const GUTTER: &str = "    ";
 /// What a CV or a letterhead puts between an address and a phone number.
 const DETAIL_SEPARATORS: [&str; 3] = [" | ", " · ", " • "];
 /// What stands between a street and its town in one line.
@@ -29,7 +31,9 @@ static LINE_BREAK: LazyLock<Regex> = LazyLock::new(|| ascii(r"(?i:<br ?/?>)(?:\r
 pub fn block_below(text: &str, end: usize) -> Vec<Range<usize>> {
     let rest = &text[end..text.floor_char_boundary(end + MAX_BLOCK_LINES * MAX_BYTES)];
     let mut lines = LINE_BREAK.split(rest.as_bytes()).map_while(|line| str::from_utf8(line).ok());
-    if lines.next().is_none_or(|own| own.contains(char::is_alphanumeric)) {
+    let Some(own) = lines.next() else { return Vec::new() };
+    let has_next_column = own.contains(char::is_alphanumeric);
+    if has_next_column && !own.starts_with(GUTTER) {
         return Vec::new();
     }
     let before = &text[text.ceil_char_boundary(end.saturating_sub(MAX_BYTES))..end];
@@ -40,6 +44,7 @@ pub fn block_below(text: &str, end: usize) -> Vec<Range<usize>> {
     for line in lines {
         let (line, after_element) = line.split_once("</").unwrap_or((line, ""));
         let whole = margins::content(line, is_diff);
+        let whole = if has_next_column { first_column(whole) } else { whole };
         if confirmed == 0 && contacts < MAX_CONTACT_LINES && after_element.is_empty() && is_contact(whole) {
             contacts += 1;
             // What stood above it is a job or a firm.
@@ -63,6 +68,11 @@ pub fn block_below(text: &str, end: usize) -> Vec<Range<usize>> {
     }
     block.truncate(confirmed);
     block
+}
+
+/// Returns a line without what is printed beside it, as the totals beside a payslip's address.
+fn first_column(line: &str) -> &str {
+    line.split(GUTTER).next().unwrap_or(line)
 }
 
 fn is_contact(line: &str) -> bool {
@@ -124,7 +134,9 @@ pub fn addressed_blocks(text: &str) -> Vec<AddressedBlock> {
         // An indented `#` begins a comment.
         let is_heading = content.starts_with('#') && !line.starts_with("  ");
         let indented = if is_heading { content.trim_start_matches(['#', ' ']) } else { content };
-        let name = indented.trim_ascii_end().trim_end_matches([',', '\\']);
+        let name = first_column(&indented[..indented.floor_char_boundary(MAX_BYTES)])
+            .trim_ascii_end()
+            .trim_end_matches([',', '\\']);
         if end < floor || name.len() > MAX_NAME_BYTES || !plausible::full_name(name) || is_closing(name) {
             continue;
         }
