@@ -31,6 +31,7 @@ const ROLES: [&[&str]; 16] = [
     &["recipient", "recipients", "receiver", "to", "addressee", "empfaenger", "ontvanger", "destinataire", "destinatario"],
 ];
 const SHIPPING: usize = 1;
+const BUYER: usize = 2;
 
 /// The number of a word is its role's, counted from 1.
 static ROLE_TRIE: LazyLock<Trie> = LazyLock::new(|| {
@@ -69,6 +70,16 @@ pub enum Qualifier {
 }
 
 impl Qualifier {
+    /// Returns whether it is the buyer's, to whom an order's plain `email` belongs.
+    #[must_use]
+    pub fn is_of_buyer(self) -> bool {
+        match self {
+            Self::Role(number) => number == BUYER,
+            Self::Prefix { word, .. } => ["billing", "customer"].into_iter().any(|buyer| hash(buyer) == word),
+            Self::None | Self::Shipping => false,
+        }
+    }
+
     /// Reads a member's name.
     pub(crate) fn of(name: &str) -> Self {
         if name.len() > MAX_KEY_BYTES {

@@ -33,7 +33,7 @@ enum Meaning {
     Participant,
 }
 
-const PROPERTIES: [(&str, Meaning); 30] = [
+const PROPERTIES: [(&str, Meaning); 31] = [
     ("BEGIN", Meaning::Begin),
     ("END", Meaning::End),
     ("N", Meaning::Components(&NAME)),
@@ -51,6 +51,8 @@ const PROPERTIES: [(&str, Meaning); 30] = [
     ("X-MAIDENNAME", Meaning::Whole("maiden_name")),
     ("X-PHONETIC-FIRST-NAME", Meaning::Whole("first_name")),
     ("X-PHONETIC-LAST-NAME", Meaning::Whole("last_name")),
+    // It may also be a URI.
+    ("RELATED", Meaning::Whole("spouse")),
     ("X-ABRELATEDNAMES", Meaning::Whole("spouse_full_name")),
     ("X-SPOUSE", Meaning::Whole("spouse_full_name")),
     ("X-MS-SPOUSE", Meaning::Whole("spouse_full_name")),

@@ -73,7 +73,15 @@ impl Side<'_> {
         if name.is_full() && other_name.is_full() {
             return name == other_name;
         }
-        self.address().is_some() && self.address() == other.address()
+        (self.address().is_some() && self.address() == other.address())
+            || self.is_address_of(other)
+            || other.is_address_of(self)
+    }
+
+    /// Returns whether it is an order's `email`, and the other its buyer's name.
+    fn is_address_of(&self, other: &Self) -> bool {
+        let is_nameless = !self.members.iter().take(MAX_COMPARED).any(has_name);
+        self.key == Qualifier::None && is_nameless && other.key.is_of_buyer() && other.address().is_none()
     }
 }
 

@@ -180,6 +180,14 @@ impl Fixture {
 }
 
 #[tokio::test]
+async fn the_billing_fields_of_a_gift_are_the_buyers() {
+    let file =
+        format!("Email,Billing Name,Billing Phone,Shipping Name\n{ADA},Ada Byron,{PHONE},Ben Carlyon\n");
+    let [_, doubtful] = Fixture::new().await.adas_values(&file).await;
+    assert_eq!(doubtful, ["Ada Byron", PHONE, "Ben Carlyon"]);
+}
+
+#[tokio::test]
 async fn people_are_told_apart_by_their_id_or_their_column() {
     for file in [
         "row_id,user_id,field,value\n1,1,last_name,Byron\n2,2,last_name,Yeo\n3,1,email,ada@example.org\n4,2,email,yeo@example.org\n",

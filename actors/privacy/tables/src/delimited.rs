@@ -199,7 +199,15 @@ fn may_be_spaced_header(dialect: Dialect, candidate: &Candidate<'_, '_>) -> bool
     let headings = line.split(delimiter).map(str::trim_ascii).filter(|heading| !heading.is_empty());
     let is_plain = |heading: &str| heading.starts_with('"') || shape::is_plain_heading(heading);
     let count = headings.clone().count();
-    count > 1 && headings.filter(|heading| !is_plain(heading)).nth(count / 4).is_none()
+    // A letterhead's `1 High Street` ends like a key.
+    let is_street = |heading: &str| {
+        heading.starts_with(|first: char| first.is_ascii_digit())
+            && heading.split(' ').count() > 2
+            && candidate.vocabulary.knows(heading)
+    };
+    count > 1
+        && !headings.clone().any(is_street)
+        && headings.filter(|heading| !is_plain(heading)).nth(count / 4).is_none()
 }
 
 fn is_header(row: &Row<'_>) -> bool {

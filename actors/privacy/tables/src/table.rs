@@ -52,6 +52,10 @@ impl<'t> Cell<'t> {
                 self.content.skip(1).take(inside.len())
             }
             [b'\'', b'0'..=b'9' | b'+' | b'(', rest @ ..] if !rest.contains(&b'\'') => self.content.skip(1),
+            // A postcode. `'t Hooft` and `'s-Gravenweg 12` keep theirs.
+            [b'\'', b'A'..=b'Z', rest @ ..] if !rest.contains(&b'\'') && has_digit(self.text()) => {
+                self.content.skip(1)
+            }
             _ => self.content.between("=\"", "\"").unwrap_or(self.content),
         }
     }

@@ -24,6 +24,12 @@ const GROUPS: [&str; 22] = [
     "office", "offices", "headquarters", "hq", "division", "dept", "region", "warehouse", "engineering", "marketing", "finance", "accounting",
     "operations", "resources", "management", "employees", "contractors", "interns", "volunteers", "members", "abteilung", "niederlassung",
 ];
+/// What a report's line of totals is of.
+#[rustfmt::skip]
+const SUMMED: [&str; 17] = [
+    "dept", "department", "page", "report", "group", "team", "sub", "payroll", "company", "overall", "period", "weekly", "monthly", "annual",
+    "running", "batch", "ytd",
+];
 #[rustfmt::skip]
 const ALGORITHMS: [&str; 11] = ["md5", "sha1", "sha256", "sha-256", "sha512", "bcrypt", "argon2", "argon2id", "pbkdf2", "aes256", "base64"];
 const WIDGETS: [&str; 7] = ["Input", "Widget", "Icon", "Validator", "-input", "-widget", "-icon"];
@@ -131,8 +137,8 @@ pub fn is_group(value: &str) -> bool {
 pub fn is_footer(value: &str) -> bool {
     let Some((first, rest)) = value.split_once(' ') else { return false };
     let is_page = first.eq_ignore_ascii_case("page") && rest.starts_with(|next: char| next.is_ascii_digit());
-    let is_sum = is_among(&["total", "totals", "subtotal"], rest)
-        && is_among(&["dept", "department", "page", "report", "group", "team", "sub"], first);
+    // A pivot table's subtotal has a person's name: `Trew Total`.
+    let is_sum = is_among(&["total", "totals", "subtotal"], rest) && is_among(&SUMMED, first);
     is_page || is_sum
 }
 

@@ -30,7 +30,8 @@ const THING_WORDS: &str = "host|server|machine|computer|device|node|cluster|doma
     subscription|membership|contract|fund|charity|club|league|game|book|album|song|track|movie|film|show|series|session|meeting|\
     conference|survey|goods|article|asset|vehicle|car|vessel|pet|dog|cat|breed|species|drug|medication|medicine|diagnosis|procedure|\
     treatment|browser|os|platform|system|software|agent|bot|source|medium|environment|resource|instance|container|object|entity|\
-    description|summary|message|comment|note|reason|brand|trading|trade|street|road|card|calendar|connection|integration|skill|award|month";
+    description|summary|message|comment|note|reason|brand|trading|trade|street|road|card|calendar|connection|integration|skill|award|month|\
+    variant|discount|lineitem|voucher|collection|bundle|size|flavor|flavour|material|ingredient|recipe|dish|menu|benefit|deduction|holiday";
 
 /// What forms, payslips and cover sheets ask for, besides things.
 const LABEL_WORDS: &str = "id|no|number|ref|reference|code|date|time|week|year|period|start|end|from|to|due|hours|days|overtime|rate|pay|\

@@ -57,7 +57,7 @@ pub fn names(text: &str) -> Vec<Range<usize>> {
         // A letter may begin after a tag, or after the quote of its cell.
         found.extend(greeted(line).or_else(|| greeted(line.rsplit_once(['>', '"'])?.1)).map(span_of));
         found.extend(listed_after_heading(whole).map(span_of));
-        if above.is_empty() || above.starts_with('#') {
+        if above.is_empty() || (above.starts_with('#') && above.trim_start_matches('#').starts_with(' ')) {
             found.extend(in_header(whole).into_iter().map(span_of));
         }
         if name.is_some() && is_closing(above) {

@@ -25,10 +25,10 @@ const ABSENT: [&str; 26] = [
     "redacted", "hidden", "empty", "not set", "not provided", "anonymous", "tbd", "\\N", "missing", "same as above", "not available",
 ];
 #[rustfmt::skip]
-const NOT_IN_NAMES: [&str; 32] = [
+const NOT_IN_NAMES: [&str; 36] = [
     "inc", "llc", "ltd", "gmbh", "corp", "corporation", "company", "plc", "team", "support", "bot", "admin", "administrator", "service",
     "services", "system", "github", "group", "university", "department", "sales", "user", "client", "account", "name", "the", "and", "for",
-    "http", "tls", "api", "id",
+    "http", "tls", "api", "id", "thank", "thanks", "please", "sorry",
 ];
 /// Names and passwords that are also everyday words.
 #[rustfmt::skip]

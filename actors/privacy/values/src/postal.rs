@@ -12,7 +12,10 @@ use regex::bytes::Regex;
 
 pub use self::{
     addressees::addressee,
-    blocks::{AddressedBlock, addressed_blocks, addressed_blocks_in_html, after_identifier, block_below},
+    blocks::{
+        AddressedBlock, addressed_blocks, addressed_blocks_in_html, after_identifier, block_below,
+        phone_below,
+    },
     in_text::in_text,
     spellings::{
         street_name, with_detached_letter, with_other_direction, with_other_ending, with_other_joints,

@@ -217,6 +217,10 @@ pub(super) static ROWS: &[Row] = &[
     // A rule of Redis's access control lists.
     PASSWORD.at(" on >").alone(0.8, r#" on >(?<v>[^\s"'<>]{6,128})(?<r> [~+&a-])"#).check(plausible::password)
         .examples(&["user worker on >«Wint3rx9» ~jobs:* +@all", "it goes on >twelve times"]),
+    // A script for Expect answers a prompt.
+    PASSWORD.at("expect \"").check(plausible::password_not_word)
+        .alone(0.8, r#"expect "[^\n"]{0,24}assword[^\n"]{0,24}"\s{1,16}(?:\{\s{0,16})?(?:exp_)?send (?:-- )?"(?<v>[^\s"$\\]{4,128})(?<r>\\[rn]")"#)
+        .examples(&["expect \"password:\"\nsend \"«Wint3rx9»\\r\"", "expect \"Password:\" { send \"$secret\\r\" }"]),
     PASSWORD.at("pin ").alone(0.7, r"PIN (?:is )?(?<v>\d{4,6})(?<r>[^\d]|$)").examples(&["Her card has the PIN «4821».", "pin 1024", "PIN 13"]),
     PASSWORD.at("password is: ").alone(0.7, r"(?i:password is): +(?<v>[A-Za-z]{4,64})(?<r>\.?\r?(?:\n|$))").check(passwords::is_no_verdict)
         .examples(&["Your password is: «tiger»\nThanks", "The password is: invalid", "Your password is: too short"]),
@@ -239,6 +243,8 @@ pub(super) static ROWS: &[Row] = &[
             access token|refresh token|auth token|api token|session token|id token|bearer token|bot token|client key data|session cookie|erlang cookie|release cookie|\
             secret string|secure string|secret text|secret key base|preshared key|key material|identity token|registry token|jsessionid|phpsessid|asp.net sessionid|connect.sid")
         .examples(&["client_secret: «{a20}»", "?api_key=«{h32}»&page=2", "RABBITMQ_ERLANG_COOKIE=«SWQOKODSQALRPCLNMEQG»", "api_key: YOUR_API_KEY"]),
+    // OpenWeather's key. Other services' `appid` is public, and has another form.
+    GENERIC.at("appid=").alone(0.8, r"(?i:appid)=(?<v>[a-f0-9]{32})(?<r>[^\w-]|$)").examples(&["?q=Truro&appid=«{h32}»", "?appid=440"]),
     // PuTTY's file of a private key.
     GENERIC.at("private-lines: ").alone(0.95, r"Private-Lines: \d+\r?\n(?<v>(?:[A-Za-z0-9+/=]{4,64}\r?\n){0,63}[A-Za-z0-9+/=]{4,64})(?:\r?\n|$)")
         .examples(&["Private-Lines: 2\n«{a64}\n{a24}»\nPrivate-MAC: 00", "Private-Lines: 1\nPrivate-MAC: 00"]),

@@ -95,9 +95,9 @@ pub(super) static ROWS: &[Row] = &[
     PERSON.check(|name| plausible::full_name(name) && !places::names_place(name)).weak_fields("partner")
         .examples(&["phone: 555 0132\npartner: «Wystan Kell»\n", "phone: 555 0132\npartner: Northwind Traders\n"]),
     PERSON.check(couples::full_name_or_couple).fields(PERSONS).examples(&["Patient: «Ada Byron» came in", "To: «Ada Byron» <ada@example.org>", "author: ada", "owner: Example Corp"]),
-    LOCATION.check(plausible::place).weak_fields("city|city nm|cty|cty nm|town|town nm|locality|suburb|village|hamlet|line1|line2|line3|line|house number|apartment|apt suite")
+    LOCATION.check(plausible::place).weak_fields("city|city nm|cty|cty nm|town|town nm|locality|suburb|village|hamlet|line1|line2|line3|line|house number|house no|house number or name|house name or number|apartment|apt suite")
         .fields("street|street address|street name|address line|address line one|address line two|address line three|addr line|add line1|add line2|add line3|address ln|addr ln|adr line|adr ln|address1|address2|address3|addr1|addr2|addr3|po box|post office box|\
-            home city|work city|business city|office city|other city|postal city|admin area2|ship city|bill city|cust city|place of birth|city of birth|town of birth|birthplace|birth location|city state zip|city state zip code|city st zip|stras|address full|extended address")
+            home city|work city|business city|office city|other city|postal city|admin area2|ship city|post to city|recv city|po city|bill city|cust city|place of birth|city of birth|town of birth|birthplace|birth location|city state zip|city state zip code|city st zip|stras|address full|extended address")
         .examples(&["street: «12 St. John Road, Flat 3»", "city: Paris"]),
     LOCATION.check(plausible::street).fields("address|addresses|addr|adr").examples(&["Address: «12 Mill Lane, Leeds»", "address: 0x7ffe12"]),
     LOCATION.check(|value| plausible::street(value) && (value.contains(',') || plausible::has_digit(value))).fields("where do you live")

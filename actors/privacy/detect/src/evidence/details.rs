@@ -224,4 +224,18 @@ impl<'d> Evidence<'d> {
             self.marks += 1;
         }
     }
+
+    /// Takes the first line of an address for a name, if it is one and has a street below it.
+    pub(super) fn retype_addressee(&mut self, value: &Leaf<'_>) {
+        let [hit] = &mut self.scratch[..] else { return };
+        if !hit.is_location() || hit.end - hit.start < value.text.len() || !plausible::full_name(value.text) {
+            return;
+        }
+        let text = value.string().text;
+        let span = value.in_string(0..value.text.len());
+        let Some(last) = postal::block_below(text, span.end).pop() else { return };
+        if postal::addressee(&text[span.start..last.end]) == Some(0..span.len()) {
+            hit.data_type = &self.detector.rules.builtin.person;
+        }
+    }
 }

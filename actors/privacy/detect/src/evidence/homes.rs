@@ -30,7 +30,11 @@ pub(super) fn find(text: &str, identifiers: &[Hit<'_>], value_ends: &[usize]) ->
     let unkeyed = people.iter().filter(|hit| is_free(hit.end));
     homes.lines.extend(unkeyed.clone().filter_map(|hit| postal::after_identifier(text, hit.end)));
     homes.names.extend(unkeyed.filter_map(|hit| name_above(text, hit.start)));
-    for address in postal::in_text(text).into_iter().filter(|address| is_free(address.end)) {
+    // A cell with only an address is judged by its key.
+    let is_in_sentence = |address: &Range<usize>| {
+        is_free(address.end) || matches!(text.as_bytes()[..address.start], [.., b'a'..=b'z', b' '])
+    };
+    for address in postal::in_text(text).into_iter().filter(is_in_sentence) {
         let before = &text[..address.start];
         let lead = LEADS.iter().find_map(|lead| before.strip_suffix(lead)).unwrap_or(before);
         let name = name_before_detail(text, lead.len());

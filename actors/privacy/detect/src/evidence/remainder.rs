@@ -20,6 +20,8 @@ const SEPARATORS: &str = ",;:|/-–—•·#*\"(";
 const JOINERS: [&str; 8] = ["and", "or", "at", "on", "via", "mailto", "ext", "c/o"];
 /// How many words a label has at most: `date of birth`.
 const MAX_LABEL_WORDS: usize = 3;
+/// A longer value with spaces is rather two numbers, or one with a remark.
+const MAX_GROUPED_BYTES: usize = 12;
 
 impl<'d> Evidence<'d> {
     /// Judges the rest of a string of JSON, whose hits are in `scratch`.
@@ -190,7 +192,9 @@ impl<'d> Evidence<'d> {
 fn whole_number<'d>(key: Key<'d>, text: &str, hits: &[Hit<'d>]) -> Option<Hit<'d>> {
     let is_keyed = |hit: &Hit<'_>| key.rules.iter().any(|rule| rule.data_type == *hit.data_type);
     let part = hits.iter().find(|hit| hit.data_type.identifies && is_keyed(hit))?;
-    let is_one_number = text.chars().all(|sign| sign.is_ascii_alphanumeric() || "/-.".contains(sign));
+    let is_grouped = text.len() <= MAX_GROUPED_BYTES && text.split(' ').all(plausible::has_digit);
+    let joins = |sign: char| "/-.".contains(sign) || (sign == ' ' && is_grouped);
+    let is_one_number = text.chars().all(|sign| sign.is_ascii_alphanumeric() || joins(sign));
     let has_rest = || gaps(text, hits).into_iter().any(|gap| text[gap].contains(char::is_alphanumeric));
     let is_whole = is_one_number && without_zero_fraction(text) == text && has_rest();
     is_whole.then(|| Hit::new(0, text.len(), part.data_type, BY_KEY, Basis::Surroundings).by(rule_names::KEY))

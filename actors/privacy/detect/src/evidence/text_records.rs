@@ -306,6 +306,7 @@ impl<'d> Evidence<'d> {
         if !is_prose && !key.is_field() && value.text.contains('\n') {
             self.add_letters_and_speakers(value.text, None);
         }
+        self.retype_addressee(&value);
         self.keep_all(&value)?;
         self.address_block(key, &value);
         self.note_document(scope, &value);

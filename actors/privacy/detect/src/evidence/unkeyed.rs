@@ -98,6 +98,8 @@ impl<'d> Evidence<'d> {
         for block in postal::addressed_blocks(text).into_iter().chain(postal::addressed_blocks_in_html(text))
         {
             self.add_found("PERSON", addressees::CONFIDENCE, [written(block.name)]);
+            let phone = block.lines.last().and_then(|last| postal::phone_below(text, last.end));
+            self.add_found("PHONE_NUMBER", addressees::CONFIDENCE, phone.map(written));
             self.add_found("LOCATION", addressees::CONFIDENCE, block.lines.into_iter().map(written));
         }
         self.add_found("PERSON", addressees::CONFIDENCE, speakers::names(text).into_iter().map(written));

@@ -204,3 +204,11 @@ fn a_command_in_backticks_is_no_password() {
         "Last name: «PERSON Adeyemi»\nN.I. «UK_NINO AB 12 34 56 C»",
     ]);
 }
+
+#[test]
+fn a_payrolls_totals_and_a_key_in_storage_are_no_values() {
+    check_texts(&[
+        "Last Name,Gross\n«PERSON Trewin»,2000\nPayroll Totals,2000\n",
+        "export const ACCESS_TOKEN = '@shop:access_token';\nconst password = '«PASSWORD @dmin:horse»';\n",
+    ]);
+}

@@ -13,9 +13,9 @@ use crate::{
 #[test]
 fn an_address_is_masked_with_all_its_lines() {
     check_texts(&[
-        "Billing address:\n«LOCATION John Smith»\n«LOCATION 123 Main Street»\n«LOCATION Boston, MA 02134»\nThank you\n",
+        "Billing address:\n«PERSON John Smith»\n«LOCATION 123 Main Street»\n«LOCATION Boston, MA 02134»\nThank you\n",
         "Bill To:\n«PERSON John Smith»\n«LOCATION Flat 2»\n«LOCATION 12 Fore St»\n«LOCATION Truro TR1 2AB»\n\nTotal: 5\n",
-        "Lieferadresse: «LOCATION Jana Renner»\r\n«LOCATION Hauptstraße 5»\r\n«LOCATION 10115 Berlin»\r\n",
+        "Lieferadresse: «PERSON Jana Renner»\r\n«LOCATION Hauptstraße 5»\r\n«LOCATION 10115 Berlin»\r\n",
         "Customer: «PERSON John Smith»\nWants 2 more chairs\nby Friday\n",
     ]);
 }
@@ -1130,5 +1130,26 @@ fn an_amount_is_no_identifier() {
         "Employee Name,Gross,Social Security,Phone\n«PERSON Ada Okonkwo»,4104.17,254.46,125.00\n",
         "Medicare: 59.51\nEmployee Social Security: 1,254.46\nNet: 5\n",
         "ssn,plan\n«US_SSN 536904399».00,gold\n",
+    ]);
+}
+
+#[test]
+fn the_products_of_a_shop_are_no_people() {
+    check_texts(&[
+        "Name,Lineitem name,Billing Name,Shipping Name\n#1000,Linen Apron,«PERSON Marit Oldenkamp»,«PERSON Marit Oldenkamp»\n#1001,Oak Board,«PERSON Tobias Wrzesniak»,«PERSON Tobias Wrzesniak»\n",
+        "Email,Variant Name,Discount Name\n«EMAIL_ADDRESS a@example.org»,Sage Green,Black Friday\n",
+        "Customer: Thank You",
+        "Fern Shop, 1 High Street, Bath BA1 1AA\n\nOn Tue, 1 Dec 2026 at 10:02, «PERSON Ida Rosevear» <«EMAIL_ADDRESS a@example.org»> wrote:",
+    ]);
+}
+
+#[test]
+fn the_addresses_of_a_shop() {
+    check_texts(&[
+        "Shipping address\n«PERSON Marit Oldenkamp»\n«LOCATION 14 Larkspur Close»\n«LOCATION Truro»\n«LOCATION TR1 2XQ»",
+        "Order #1\nBilling address\n«PERSON Freya Ostrander»\n«LOCATION 11 Kiln Road»\n«LOCATION TR1 3AB»\n«PHONE_NUMBER 07700900731»\n",
+        "Email,Shipping Zip\n«EMAIL_ADDRESS a@example.org»,'«LOCATION TR1 2XQ»\n",
+        "Email,Description\n«EMAIL_ADDRESS a@example.org»,\"please ring «PHONE_NUMBER 07700 900741» or send to «LOCATION 3 Nook Road, Truro TR1 4AB»\"\n",
+        "Email,Post To City,RECV_CITY,POCity\n«EMAIL_ADDRESS a@example.org»,«LOCATION Truro»,«LOCATION Leeds»,«LOCATION Bath»\n",
     ]);
 }

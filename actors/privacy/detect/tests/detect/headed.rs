@@ -15,7 +15,7 @@ fn a_label_on_its_own_is_the_key_of_the_line_below() {
 
 #[test]
 fn an_address_block_counts_below_any_heading() {
-    let lines = ["«LOCATION John Smith»", "«LOCATION 12 Oak Street»", "«LOCATION Springfield, IL 62704»"];
+    let lines = ["«PERSON John Smith»", "«LOCATION 12 Oak Street»", "«LOCATION Springfield, IL 62704»"];
     for heading in ["## Shipping address\n\n", "**Shipping address**\n", "Shipping address:\n\n"] {
         check_texts(&[&format!("{heading}{}\n\nThank you.\n", lines.join("\n"))]);
     }
@@ -31,7 +31,7 @@ fn a_surname_after_a_title_is_hidden_in_the_result_that_has_the_full_name() {
 
 #[test]
 fn a_spreadsheet_s_mark_hides_no_postcode() {
-    check_texts(&["Zip,Plan\n«LOCATION 'SW1A 1AA»,gold\n"]);
+    check_texts(&["Zip,Plan\n'«LOCATION SW1A 1AA»,gold\n"]);
 }
 
 #[test]
@@ -64,5 +64,13 @@ fn a_term_with_several_definitions_may_be_a_person() {
     check_texts(&[
         "<dl><dt>«PERSON Sarah Pengelly»</dt><dd>Phone: «PHONE_NUMBER +44 20 7946 0011»</dd><dd>«EMAIL_ADDRESS x1@web.de»</dd>\n<dt>«PERSON Xiadani Quennell»</dt><dd>Phone: «PHONE_NUMBER +44 20 7946 0012»</dd><dd>«EMAIL_ADDRESS x2@web.de»</dd>\n</dl>",
         "<dl><dt>Direct Line</dt><dd>«PHONE_NUMBER +44 20 7946 0011»</dd></dl>",
+    ]);
+}
+
+#[test]
+fn a_number_beside_a_street_does_not_end_the_address() {
+    check_texts(&[
+        "«PERSON Ann Trewin»\n«LOCATION 12 Fore Street»        Tel: «PHONE_NUMBER 01872 555012»\n«LOCATION Truro TR1 2AB»\n",
+        "Bill to:\n«PERSON Ann Trewin»\n«LOCATION 12 Fore Street», Tel: «PHONE_NUMBER 01872 555012»\n«LOCATION Truro TR1 2AB»\n",
     ]);
 }

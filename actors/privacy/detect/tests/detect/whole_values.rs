@@ -224,3 +224,8 @@ fn a_number_of_a_form_is_found_across_its_pluses() {
         assert!(is_spelling(&findings[0], written), "{text}");
     }
 }
+
+#[test]
+fn a_short_number_in_two_groups_is_one_value() {
+    check_texts(&["id,passport\n1,«PASSPORT_NUMBER C01X 00T47»\n"]);
+}

@@ -25,6 +25,9 @@ static CONTACT: LazyLock<Regex> = LazyLock::new(|| {
         r"^(?:(?i:tel(?:ephone|efon)?|phone|mobile?|mob|cell|direct|fax|e-?mail|web|[tmpefw])[.:]{0,2} +)?(?:[+(]?\d[\d ()./-]{7,20}\d|[^ @]+@[^ @]+|www\.[^ ]+)\s*$",
     )
 });
+/// The label of a number or a mail address that shares its line with a street or a town.
+static LATER_CONTACT: LazyLock<Regex> =
+    LazyLock::new(|| ascii(r"[ ,;]+(?i:tel(?:ephone|efon)?|phone|mobile?|mob|cell|fax|e-?mail)(?::|\.:?) "));
 static LINE_BREAK: LazyLock<Regex> = LazyLock::new(|| ascii(r"(?i:<br ?/?>)(?:\r?\n)?|\n"));
 
 /// Returns the lines of the address below a value that ends its line at `end`, up to the last with a street or a postcode.
@@ -53,6 +56,7 @@ pub fn block_below(text: &str, end: usize) -> Vec<Range<usize>> {
         }
         let content = address_among_details(whole);
         let has_details = content.len() < whole.len();
+        let content = LATER_CONTACT.find(content.as_bytes()).map_or(content, |label| &content[..label.start()]);
         let start = content.as_ptr().addr() - text.as_ptr().addr();
         let content = content.trim_ascii_end().trim_end_matches([',', '\\']);
         if !may_be_line(content) || !content.starts_with(char::is_alphanumeric) {
@@ -73,6 +77,16 @@ pub fn block_below(text: &str, end: usize) -> Vec<Range<usize>> {
 /// Returns a line without what is printed beside it, as the totals beside a payslip's address.
 fn first_column(line: &str) -> &str {
     line.split(GUTTER).next().unwrap_or(line)
+}
+
+/// Returns the phone number of digits alone in the line below an address, which ends at `end`, or below its country.
+pub fn phone_below(text: &str, end: usize) -> Option<Range<usize>> {
+    let lines =
+        text[end..text.floor_char_boundary(end + MAX_BYTES)].lines().skip(1).take(2).map(str::trim_ascii);
+    let phone =
+        lines.take_while(|line| !line.is_empty()).find(|line| plausible::plain_national_phone(line))?;
+    let start = phone.as_ptr().addr() - text.as_ptr().addr();
+    Some(start..start + phone.len())
 }
 
 fn is_contact(line: &str) -> bool {

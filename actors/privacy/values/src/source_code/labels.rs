@@ -177,7 +177,7 @@ fn is_migration(value: &str) -> bool {
 
 /// Returns whether a text without spaces names a field, a header, a cookie, a module, a setting, a route or an environment variable.
 fn is_identifier(key: &[&str], value: &str, words: &[&str]) -> bool {
-    if !is_letters_and(value, b"_-./:=?") {
+    if !is_letters_and(without_scope(value), b"_-./:=?") {
         return false;
     }
     let is_naming = key.len() > 1 && is_among(&NAMING_WORDS, key[0]);
@@ -197,6 +197,11 @@ fn is_identifier(key: &[&str], value: &str, words: &[&str]) -> bool {
         || is_module
         || is_cookie
         || ((is_naming || is_header || is_marked) && echoes(key, words))
+}
+
+/// React Native's keys in storage begin with the app's name: `@shop:access_token`.
+fn without_scope(value: &str) -> &str {
+    value.strip_prefix('@').filter(|rest| rest.contains([':', '/'])).unwrap_or(value)
 }
 
 fn is_message(key: &[&str], value: &str, words: &[&str]) -> bool {
