@@ -229,7 +229,13 @@ pub(crate) async fn phone_forms_of(
 ) -> Result<PhoneForms, Error> {
     let values = values_of(store, tenant, keys, subject).await?;
     let is_named_by_phone = values.subject_type.as_deref() == Some("PHONE_NUMBER");
-    Ok(PhoneForms { is_named_by_phone, others: Vec::from_iter(values.other_forms) })
+    let mut others = Vec::from_iter(values.other_forms);
+    // A hold has only a pseudonym, which doesn't show its number's country.
+    for number in values.national_numbers.iter().flat_map(|number| aesp_detect::phones::international(number))
+    {
+        others.push(crate::pseudonym(keys, &number)?);
+    }
+    Ok(PhoneForms { is_named_by_phone, others })
 }
 
 async fn values_of(

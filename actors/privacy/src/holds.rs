@@ -122,7 +122,8 @@ impl Holds {
 
     /// Checks that no hold is on another form of the subject's phone number, or on somebody who has it in another form.
     async fn check_phone_forms(&self, store: &Store, keys: &TenantKeys) -> Result<(), Error> {
-        let forbidden = |hold| shared::forbidden(hold, "another form of the subject's phone number");
+        let forbidden =
+            |hold| shared::forbidden(hold, "another form of the subject's phone number or other identifier");
         let own = phone_forms_of(store, self.tenant, keys, self.subject).await?;
         if let Some(hold) = self.hold_on(&own.others) {
             return Err(forbidden(hold));

@@ -28,7 +28,8 @@ const MAX_OPEN: usize = 5_000;
 const REMINDERS_AT_ONCE: usize = 200;
 const PAGE: usize = 1_000;
 const MAX_REASON_BYTES: usize = 1_000;
-const ERASED_FIRST: &str = "the subject was erased before the export, which has only later data";
+const ERASED_FIRST: &str =
+    "the subject was erased before the export, which has only later data, and what a legal hold kept";
 const DONE: &str = "done";
 /// Stored requests are recognised by this text.
 const DONE_IN_PART: &str = "done, but for what a legal hold on somebody else kept";

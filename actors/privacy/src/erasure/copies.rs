@@ -15,6 +15,7 @@ use crate::{
     Holds,
     holds::HeldCopy,
     owners::{Link, Ownership},
+    pasted::usual_spellings,
     people::{NameWords, is_name},
     phone::other_spelling,
     pseudonym,
@@ -56,6 +57,8 @@ pub(super) struct Values {
     identifying: BTreeSet<PrincipalId>,
     /// The national and other forms of the phone numbers that are certainly the subject's.
     pub(super) other_forms: BTreeSet<PrincipalId>,
+    /// The phone numbers without a country code that are certainly the subject's.
+    pub(super) national_numbers: BTreeSet<String>,
     /// All of them, without their differences of spelling.
     plain: BTreeSet<String>,
     /// What shows them in a joined value, spelled likewise.
@@ -91,11 +94,14 @@ impl Values {
             }
             self.identifying.insert(identifier);
             let spellings = other_spelling(&token.value).into_iter().chain(phones::national(&token.value));
-            let spellings = spellings.chain(in_other_case(token));
+            let spellings = spellings.chain(in_other_case(token)).chain(usual_spellings(&token.value));
             let others = Vec::from_iter(spellings.filter_map(|spelling| pseudonym(keys, &spelling).ok()));
             self.identifying.extend(&others);
             if token.ownership.link_to(subject) == Link::Certain {
                 self.other_forms.extend(others);
+                if token.data_type == "PHONE_NUMBER" && !token.value.contains('+') {
+                    self.national_numbers.insert(token.value.clone());
+                }
             }
         }
     }

@@ -166,3 +166,29 @@ async fn a_token_that_joins_her_name_with_a_held_persons_stays_until_an_erasure_
     fixture.erase(ADA).await.unwrap();
     assert!(!fixture.reverses(SESSION, &both[KEY]).await);
 }
+
+#[tokio::test]
+async fn a_hold_on_a_spelling_that_no_tool_returned_blocks_her_erasure() {
+    for held in ["+44 7700 906751", "JK 48 21 90 B"] {
+        let fixture = Fixture::new().await;
+        let rows = json!([
+            { "email": ADA, "phone": "07700 906751", "nino": "JK482190B" },
+            { "email": BOB, "phone": "07700 906752", "nino": "JK482191B" },
+        ]);
+        fixture.tokenized(SESSION, &rows).await;
+        fixture.hold(held).await;
+        let refusal = Holds::check(&fixture.store, TENANT, fixture.subject(ADA).await).await.err().unwrap();
+        assert_eq!(refusal.code(), ErrorCode::RetentionPolicyViolation, "{held}");
+        assert!(Holds::check(&fixture.store, TENANT, fixture.subject(BOB).await).await.is_ok(), "{held}");
+    }
+}
+
+#[tokio::test]
+async fn a_national_number_names_her_with_or_without_spaces() {
+    for (stored, named) in [("JK482190B", "jk 48 21 90 b"), ("JK 48 21 90 B", "JK482190B")] {
+        let fixture = Fixture::new().await;
+        fixture.tokenized(SESSION, &json!({ "email": ADA, "nino": stored })).await;
+        let name = SubjectName::resolve(&fixture.store, TENANT, named, fixture.clock.now()).await.unwrap();
+        assert_eq!(name.identifier, stored);
+    }
+}

@@ -54,6 +54,13 @@ pub fn national(number: &str) -> Option<String> {
     Some(if has_trunk_zero(code) { format!("0{}", rest.trim_start_matches('0')) } else { rest.to_owned() })
 }
 
+/// Returns the international numbers of which a number is the national form, one for each possible country code.
+pub fn international(number: &str) -> Vec<String> {
+    let digits = String::from_iter(number.chars().filter(char::is_ascii_digit));
+    let forms = (1..1_000).map(|code| format!("+{code}{}", digits.trim_start_matches('0')));
+    forms.filter(|form| national(form).as_ref() == Some(&digits)).collect()
+}
+
 /// Returns its digits without a country code or a leading zero, as Spain writes them, and as a spreadsheet leaves them.
 pub fn significant(number: &str) -> Option<String> {
     let is_national = number.starts_with('0') && !number.contains(char::is_alphabetic);
