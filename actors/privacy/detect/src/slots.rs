@@ -1,10 +1,9 @@
 //! Says what surrounds each finding in its string: a cell, a string of SQL, a URL.
 
-use std::{cell::OnceCell, collections::HashSet};
+use std::{cell::OnceCell, collections::HashSet, ops::Range};
 
-use aesp_data_types::keys::Keys;
 use aesp_decode::json::{Leaf, Visitor, walk};
-use aesp_records::Slot;
+use aesp_records::{Expansion, Slot};
 use serde_json::Value;
 
 use crate::{Detector, Error, Finding, Place, as_scanned};
@@ -21,8 +20,9 @@ pub struct Slots<'a> {
     found: OnceCell<Vec<Slot>>,
     /// The values in the old texts of edits, with the names of their slots.
     replaced: OnceCell<HashSet<(&'a str, &'static str)>>,
-    /// The slot that the name of the edited file suggests.
-    by_path: OnceCell<Slot>,
+    expansions: OnceCell<Vec<Expansion>>,
+    /// That of the file that is written.
+    path: OnceCell<String>,
 }
 
 impl<'a> Slots<'a> {
@@ -34,7 +34,8 @@ impl<'a> Slots<'a> {
             findings,
             found: OnceCell::new(),
             replaced: OnceCell::new(),
-            by_path: OnceCell::new(),
+            expansions: OnceCell::new(),
+            path: OnceCell::new(),
         }
     }
 
@@ -51,19 +52,40 @@ impl<'a> Slots<'a> {
         if is_whole || finding.place != Place::Text {
             return Slot::Plain;
         }
-        let index = self.findings.partition_point(|other| other.span.start < finding.span.start);
-        let slot = self.found.get_or_init(|| self.read()).get(index).copied().unwrap_or(Slot::Plain);
+        let slots = self.found.get_or_init(|| self.read(slots_in));
+        let slot = slots.get(self.index(finding)).copied().unwrap_or(Slot::Plain);
         let is_new_piece = slot == Slot::Plain && finding.depth == 1 && is_in(&NEW_TEXTS, finding);
-        let by_path = || *self.by_path.get_or_init(|| self.by_path());
+        let by_path = || Slot::in_file(self.path());
         // A table of one column has no delimiter that shows its format.
         let is_in_column =
             slot == Slot::Plain && finding.pointer == "/content" && matches!(by_path(), Slot::InCell(_));
         if is_in_column || (is_new_piece && !self.is_replaced(finding, slot)) { by_path() } else { slot }
     }
 
-    fn by_path(&self) -> Slot {
-        let arguments: Value = serde_json::from_slice(self.json).unwrap_or_default();
-        PATHS.iter().find_map(|name| arguments[name].as_str()).map_or(Slot::Plain, Slot::in_file)
+    /// Returns whether a shell or Make would change a value that is written so in a finding's place.
+    #[must_use]
+    pub fn expands(&self, finding: &Finding, written: &str) -> bool {
+        let is_new = finding.pointer == "/content" || is_in(&NEW_TEXTS, finding);
+        if !written.contains(['$', '`']) || is_in(&OLD_TEXTS, finding) || self.is_in_edited_file(finding) {
+            return false;
+        }
+        let in_file = Expansion::in_file(self.path());
+        let all = self
+            .expansions
+            .get_or_init(|| self.read(|text, spans| aesp_records::expansions(text, spans, in_file)));
+        let expansion = all.get(self.index(finding)).copied().unwrap_or_default();
+        (is_new || expansion == Expansion::HereDocument) && expansion.changes(written, self.of(finding))
+    }
+
+    fn index(&self, finding: &Finding) -> usize {
+        self.findings.partition_point(|other| other.span.start < finding.span.start)
+    }
+
+    fn path(&self) -> &str {
+        self.path.get_or_init(|| {
+            let arguments: Value = serde_json::from_slice(self.json).unwrap_or_default();
+            PATHS.iter().find_map(|name| arguments[name].as_str()).unwrap_or_default().to_owned()
+        })
     }
 
     /// Returns whether an edit's old text has a finding's value in the same kind of place. The edited file then has it as it was read.
@@ -78,15 +100,19 @@ impl<'a> Slots<'a> {
         self.replaced.get_or_init(|| placed.collect()).contains(&(finding.value.as_str(), slot.name()))
     }
 
-    fn read(&self) -> Vec<Slot> {
-        let mut reader = Reader {
-            keys: &Detector::builtin().rules.builtin.keys,
-            findings: self.findings,
-            slots: Vec::new(),
-        };
+    /// Returns what a function says of each finding, given its string and the spans of all findings there.
+    fn read<T>(&self, judge: impl Fn(&str, &[Range<usize>]) -> Vec<T>) -> Vec<T> {
+        let mut reader = Reader { judge: &judge, findings: self.findings, found: Vec::new() };
         // Plain text is malformed as JSON.
         let _ = walk(self.json, &mut reader, &mut ());
-        reader.slots
+        reader.found
+    }
+}
+
+fn slots_in(text: &str, spans: &[Range<usize>]) -> Vec<Slot> {
+    match spans {
+        [whole] if whole.len() == text.len() => vec![Slot::Plain],
+        _ => aesp_records::slots(text, spans, &*Detector::builtin().rules.builtin.keys),
     }
 }
 
@@ -101,11 +127,11 @@ pub fn names_third_party(key: &str) -> bool {
     detector.rules.builtin.keys.read(key.as_bytes()).names_third_party()
 }
 
-struct Reader<'a> {
-    keys: &'a Keys,
+struct Reader<'a, F, T> {
+    judge: &'a F,
     findings: &'a [Finding],
-    /// Those of the first findings.
-    slots: Vec<Slot>,
+    /// What it has said of the first findings.
+    found: Vec<T>,
 }
 
 /// Returns the first offset of a leaf that doesn't lie before an offset of the input.
@@ -123,20 +149,18 @@ fn offset_in(leaf: &Leaf<'_>, in_input: usize) -> usize {
     leaf.text.ceil_char_boundary(low)
 }
 
-impl Visitor for Reader<'_> {
+impl<F: Fn(&str, &[Range<usize>]) -> Vec<T>, T> Visitor for Reader<'_, F, T> {
     type Scope = ();
     type Error = Error;
 
     fn leaf(&mut self, (): &mut (), leaf: &Leaf<'_>) -> Result<(), Error> {
         let end = leaf.in_input(leaf.text.len());
-        let own = self.findings[self.slots.len()..].iter().take_while(|finding| finding.span.start < end);
+        let own = self.findings[self.found.len()..].iter().take_while(|finding| finding.span.start < end);
         let spans: Vec<_> = own
             .map(|finding| offset_in(leaf, finding.span.start)..offset_in(leaf, finding.span.end))
             .collect();
-        match &spans[..] {
-            [] => {}
-            [whole] if whole.len() == leaf.text.len() => self.slots.push(Slot::Plain),
-            _ => self.slots.extend(aesp_records::slots(leaf.text, &spans, self.keys)),
+        if !spans.is_empty() {
+            self.found.extend((self.judge)(leaf.text, &spans));
         }
         Ok(())
     }
@@ -169,6 +193,25 @@ mod tests {
             let json = json!({ "path": path, "content": content }).to_string().into_bytes();
             let findings = Detector::builtin().scan(&json, &Hints::default()).unwrap();
             assert_eq!(Slots::new(&json, &findings).of(&findings[0]), slot);
+        }
+    }
+
+    #[test]
+    fn a_dollar_is_expanded_in_a_script_a_here_document_and_a_makefile() {
+        for (path, content, written, is_expanded) in [
+            ("a.txt", "cat <<EOF\nPW='§'\nEOF\n", "Xy$9p", true),
+            ("a.sh", "cat <<'EOF'\nPW=\"§\"\nEOF\n", "Xy$9p", false),
+            ("a.sh", "cat <<EOF\nok\nEOF\nPW='§'\n", "Xy$9p", false),
+            ("a.sh", "psql \"password=§\"\n", "Xy$9p", true),
+            ("a.sh", "psql \"password=§\"\n", "Xy\\$9p", false),
+            ("db/Makefile", "db:\n\tPW='§' psql\n", "Xy$9p", true),
+            ("db/Makefile", "PW = §\n", "Xy$$9p", false),
+            ("a.py", "login(\"§\")\n", "Xy$9p", false),
+        ] {
+            let content = content.replace('§', "<PASSWORD_0123456789abcdef>");
+            let json = json!({ "path": path, "content": content }).to_string().into_bytes();
+            let findings = Detector::builtin().scan(&json, &Hints::default()).unwrap();
+            assert_eq!(Slots::new(&json, &findings).expands(&findings[0], written), is_expanded, "{content}");
         }
     }
 

@@ -43,4 +43,4 @@ pub use angle_brackets::in_angle_brackets;
 pub use config::{option_key, password_option};
 pub use margin::without_margin;
 pub use read::{is_plain_line, is_program, read};
-pub use slots::{Outer, Slot, slots};
+pub use slots::{Expansion, Outer, Slot, expansions, slots};

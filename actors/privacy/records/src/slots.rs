@@ -1,6 +1,7 @@
 //! Says what surrounds a value in a text, so that another value can be written there without changing what the text means.
 
 mod cells;
+mod expansion;
 mod hl7;
 mod json;
 mod line;
@@ -12,7 +13,11 @@ mod yaml;
 
 use std::ops::Range;
 
-pub use self::{json::Outer, slot::Slot};
+pub use self::{
+    expansion::{Expansion, expansions},
+    json::Outer,
+    slot::Slot,
+};
 use aesp_record_model::Vocabulary;
 
 /// Stands for each value while the text is read, so that a value's own signs don't count.

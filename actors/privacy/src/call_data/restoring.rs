@@ -67,8 +67,16 @@ impl<'a> Restoring<'a> {
             (suits && !self.mail.would_garble(spelling, &restored.value, token))
                 || self.slots.is_in_edited_file(token)
         });
+        let spelled = spelling.and_then(|spelling| spelling.at(self.scanned, token));
+        let written = || {
+            spelled.clone().or_else(|| slot.write(&restored.value)).unwrap_or_else(|| restored.value.clone())
+        };
+        if restored.value.contains(['$', '`']) && self.slots.expands(token, &written()) {
+            self.refusal.get_or_insert_with(|| would_expand(&token.value));
+            return None;
+        }
         if slot != Slot::Sought
-            && let Some(spelled) = spelling.and_then(|spelling| spelling.at(self.scanned, token))
+            && let Some(spelled) = spelled
         {
             return call.note_restored(token, restored).then_some(spelled);
         }
@@ -117,6 +125,12 @@ fn does_not_fit(token: &str, value: &str, slot: Slot) -> Error {
     };
     Error::invalid(format!("the value of the token {token} {cause}"))
         .remedy(remedy(value, slot))
+        .detail("token", token)
+}
+
+fn would_expand(token: &str) -> Error {
+    Error::invalid(format!("a shell or Make would change the value of the token {token}"))
+        .remedy("in a script, put the token in single quotes, or quote its here-document's delimiter (<<'EOF'); in a Makefile, read the value from the environment")
         .detail("token", token)
 }
 
