@@ -76,7 +76,7 @@ fn first_word(text: &str) -> &str {
     text.split([' ', ',', ';']).next().unwrap_or_default().trim_end_matches('.')
 }
 
-/// Returns the capitalised words that a text begins with, if they may be a person's full name.
+/// Returns the capitalised words that a text begins with, if they may be the full name of a person or a couple.
 fn full_name(text: &str) -> Option<&str> {
     if !text.starts_with(char::is_uppercase) {
         return None;
@@ -87,6 +87,10 @@ fn full_name(text: &str) -> Option<&str> {
     if rest.starts_with([':', '=']) {
         // The last word is the next key.
         words = words.rsplit_once(' ')?.0;
+    }
+    let couple = couples::leading(words).trim_end_matches([' ', '.']);
+    if couples::names_people(couple) {
+        return Some(couple);
     }
     let name = plausible::leading_name(words).trim_end_matches([' ', '.']);
     plausible::full_name(name).then_some(name)

@@ -5,8 +5,8 @@
 
 use aesp_records::Form;
 use aesp_values::{
-    everyday,
-    given_names::{has_given_name, is_lower_case_name},
+    couples, everyday,
+    given_names::{has_given_name, is_common_full_name, is_lower_case_name},
     key_nouns,
     key_words::next_word,
     names, places, plausible,
@@ -53,7 +53,7 @@ pub struct Candidate {
     pub is_confirmed: bool,
     /// Whether it has no word of a business or a place.
     pub is_alike: bool,
-    /// Whether it is a full name without common words, under a role that only people have.
+    /// Whether its key and its words leave no doubt, so that it needs neither a record nor a column.
     pub is_of_person: bool,
 }
 
@@ -132,7 +132,7 @@ impl Candidate {
         );
         if key.len() > MAX_KEY_BYTES
             || !(is_full || says_name || is_relative)
-            || plausible::leading_name(value) != value
+            || couples::leading(value) != value
         {
             return None;
         }
@@ -146,29 +146,50 @@ impl Candidate {
         let is_thing = names_thing && !asks_who;
         let is_ambiguous = AMBIGUOUS_WORDS.contains(&singular) && !key.eq_ignore_ascii_case("hostname");
         let may_be_person = !is_thing || (is_full && is_ambiguous);
-        if !may_be_person || !plausible::name(value) || value.split(' ').count() > MAX_WORDS {
+        let is_one_name = || plausible::name(value) && value.split(' ').count() <= MAX_WORDS;
+        if !may_be_person || !(is_one_name() || couples::names_people(value)) {
             return None;
         }
         let is_role = asks_who || key_nouns::is_role(&word) || key_nouns::is_role(singular);
         let is_half = owner.is_some_and(|owner| is_role || owner.len() <= MAX_ABBREVIATION_BYTES);
         let may_be_asked_for = is_full || is_half || RELATIVES.contains(&singular);
+        let is_alike = !places::names_place(value);
         Some(Self {
             is_asked_for: may_be_asked_for && !is_thing && (says_name || is_role || is_relative),
             is_confirmed: has_given_name(value),
-            is_alike: !places::names_place(value),
-            is_of_person: is_full && is_persons_role(key) && is_uncommon_name(value),
+            is_alike,
+            is_of_person: is_full && is_alike && is_evident(key, value),
         })
     }
 }
 
-/// Returns whether a key names a role that only people have: `Carer`, `Child's name`.
-pub fn is_persons_role(key: &str) -> bool {
-    key.len() <= MAX_KEY_BYTES && last_noun(key).is_some_and(key_nouns::is_persons_role)
+/// Returns whether a key names a role of people, or a party that may be a firm: `Carer`, `Child's name`, `Tenants`.
+pub fn names_party(key: &str) -> bool {
+    key.len() <= MAX_KEY_BYTES && last_noun(key).is_some_and(key_nouns::is_party)
 }
 
-fn is_uncommon_name(value: &str) -> bool {
-    plausible::full_name(value)
-        && !value.split(' ').any(|word| everyday::is_common_word(word) || everyday::is_stand_in(word))
+/// A party's name needs a common given name, and that under a role of people no common word. `Mr John Patel` needs only a key with `name`.
+fn is_evident(key: &str, value: &str) -> bool {
+    if !names_party(key) {
+        return says_name(key) && names::after_salutation(value).is_some_and(is_common_full_name);
+    }
+    let is_uncommon = || !value.split(' ').any(everyday::is_common_word);
+    let is_name = plausible::full_name(value) || couples::names_people(value);
+    let is_of_people = || last_noun(key).is_some_and(key_nouns::is_persons_role);
+    is_name
+        && !value.split(' ').any(everyday::is_stand_in)
+        && (has_given_name(value) || names::is_household(value) || (is_of_people() && is_uncommon()))
+}
+
+/// Returns whether a cell among people's names begins with one, whatever follows: `Tom Green + 2 others`, `李伟`.
+pub fn begins_with_name(value: &str) -> bool {
+    if value.len() > 2 * MAX_BYTES {
+        return false;
+    }
+    let name = plausible::leading_name(value.split(['\r', '\n', '/']).next().unwrap_or(value));
+    (plausible::full_name(name) || (names::is_caseless(name) && plausible::name(name)))
+        && !places::names_place(value)
+        && !everyday::is_ordinary_phrase(name)
 }
 
 /// Returns whether a key names a thing: `Product Name`, `Name of school`.
@@ -197,6 +218,8 @@ pub struct Tally {
     alike: usize,
     /// The cells that read as a name, under a key that asks for one.
     named: usize,
+    /// The cells that need no record.
+    evident: usize,
 }
 
 impl Tally {
@@ -207,6 +230,7 @@ impl Tally {
         self.confirmed += usize::from(candidate.is_confirmed && candidate.is_alike);
         self.named += usize::from(candidate.is_alike && candidate.is_asked_for);
         self.alike += usize::from(candidate.is_alike);
+        self.evident += usize::from(candidate.is_of_person);
     }
 
     /// Notes that one of its cells is a name in another column.
@@ -214,14 +238,15 @@ impl Tally {
         self.confirmed += 1;
     }
 
-    /// Returns whether its cells are names in people's records, so that the column's other words are too.
+    /// Returns whether its cells are names under a key that asks for them, so that the column's other words are too.
     pub fn is_of_people(&self) -> bool {
-        self.named > 0 && 2 * self.personal > self.cells && 3 * self.named >= 2 * self.cells
+        let is_shown = 2 * self.personal > self.cells || 2 * self.evident > self.cells;
+        self.named > 0 && is_shown && 3 * self.named >= 2 * self.cells
     }
 
     /// Returns whether one of the column's cells is a name.
     pub fn takes(&self, candidate: Candidate, is_personal: bool) -> bool {
-        if candidate.is_of_person && candidate.is_asked_for && candidate.is_alike {
+        if candidate.is_of_person {
             return true;
         }
         let is_of_people =
@@ -233,7 +258,7 @@ impl Tally {
         (candidate.is_alike
             || is_evident
             || (is_among_people && (candidate.is_asked_for || candidate.is_confirmed)))
-            && (is_personal || 2 * self.personal >= self.cells || is_of_common_names)
+            && (is_personal || 2 * self.personal.max(self.evident) >= self.cells || is_of_common_names)
             && (candidate.is_confirmed || is_of_people)
     }
 }

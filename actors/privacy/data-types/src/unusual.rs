@@ -20,7 +20,8 @@ pub fn is_literal(rule: &Rule, key: &str, text: &str, form: Form) -> bool {
     let is_double_name = key != "full_name" && names::is_slashed(value);
     // Old programs store an apostrophe with its escape.
     let has_escape = || value.contains("\\'") && plausible::capitalised_name(&value.replace('\\', ""));
-    if rule.row.name == "PERSON" && (matches!(value, "Na" | "Nan" | "Nil") || is_double_name || has_escape())
+    if rule.row.name == "PERSON"
+        && (matches!(value, "Na" | "Nan" | "Nil") || is_double_name || has_escape() || is_search(value))
     {
         return true;
     }
@@ -46,6 +47,13 @@ pub fn is_literal(rule: &Rule, key: &str, text: &str, form: Form) -> bool {
     };
     // What stands in place of a password stands in place of other values too.
     fits && plausible::password(value)
+}
+
+/// Returns whether a value is a name between the wildcards of SQL's `LIKE`, and no template such as `%FirstName%`.
+fn is_search(value: &str) -> bool {
+    let inside = value.strip_prefix('%').and_then(|rest| rest.strip_suffix('%'));
+    inside
+        .is_some_and(|name| plausible::capitalised_name(name) && !name.to_ascii_lowercase().contains("name"))
 }
 
 /// Returns whether a value of a type may stand somewhere in a text that a query has joined.

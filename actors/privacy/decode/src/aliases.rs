@@ -29,6 +29,8 @@ pub struct Alias<'q> {
     pub columns: Vec<&'q str>,
     /// The tables that its `name` may be from.
     pub tables: Vec<&'q str>,
+    /// Whether the query names its stored table, so that its column is no alias from a subquery.
+    pub is_stored: bool,
     /// Whether it counts rows or characters.
     pub is_count: bool,
     /// Whether it joins its columns to each other or to strings.
@@ -73,7 +75,7 @@ impl Item {
             return Alias {
                 name: "name",
                 columns: vec!["*"],
-                tables: sources.tables.of_star(whole),
+                tables: sources.tables.of_star(whole, self.last.start),
                 ..Alias::default()
             };
         }
@@ -88,11 +90,12 @@ impl Item {
         let is_column = has_name && (expression.is_empty() || expression.ends_with('.'));
         let source = self.expression.start..if is_renamed { self.expression.end } else { self.last.end };
         let Shown { mut columns, is_joined } = Shown::by(&query[source.clone()]);
-        let tables = sources.tables.of_name(&query[source.clone()]);
+        let tables = sources.tables.of_name(&query[source.clone()], source.start);
+        let is_stored = columns.len() == 1 && sources.tables.is_stored(&query[source.clone()], source.start);
         columns.extend(sources.keys.shown_by(query, source));
         let is_count = expression.split_once('(').is_some_and(|(function, _)| is_among(&COUNTS, function));
         let name = if is_renamed || is_column { name } else { whole };
-        Alias { name, columns, tables, is_count, is_joined }
+        Alias { name, columns, tables, is_stored, is_count, is_joined }
     }
 }
 
@@ -152,7 +155,8 @@ fn members_in<'q>(query: &'q str, tables: &Tables<'q>) -> Vec<Alias<'q>> {
                 members.push(Alias {
                     name: query[name..value - 1].trim().trim_matches(['\'', '"']),
                     columns,
-                    tables: tables.of_name(&query[value..token.start]),
+                    tables: tables.of_name(&query[value..token.start], value),
+                    is_stored: false,
                     is_count: false,
                     is_joined,
                 });
@@ -208,4 +212,10 @@ pub fn aliases_in(query: &str) -> Vec<Alias<'_>> {
     aliases.extend(open.end_item(query, &sources));
     aliases.extend(members_in(query, &sources.tables));
     aliases
+}
+
+/// Returns the tables that a query reads.
+#[must_use]
+pub fn tables_in(query: &str) -> Vec<&str> {
+    Tables::of(query).names()
 }

@@ -34,6 +34,7 @@ mod titles;
 mod translations;
 mod typed_records;
 mod unkeyed;
+mod untyped;
 mod values;
 
 use std::{

@@ -50,7 +50,7 @@ pub fn detect(bytes: &[u8]) {
         serde_json::from_str::<Value>(&masked).expect("the resource");
     }
     let Ok(text) = str::from_utf8(bytes) else { return };
-    assert!(DETECTOR.aliases_in(text).values().all(|column| text.contains(column.as_str())));
+    assert!(DETECTOR.aliases_in(text).iter().all(|(alias, column)| !alias.is_empty() && !column.is_empty()));
     assert!(DETECTOR.certain_credentials(text).iter().all(|data_type| data_type.is_secret()));
     for finding in crate::flattened(DETECTOR.scan_text(text, &hints).unwrap_or_default()) {
         let points: String = text.chars().take(finding.end).skip(finding.start).collect();

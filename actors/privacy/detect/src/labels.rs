@@ -113,7 +113,7 @@ impl<'d> Labels<'d> {
         let mut signs = Signs::default();
         for event in events {
             let (Event::Open { key, .. } | Event::Value(Value { key, .. })) = event else { continue };
-            let uses = key.as_deref().map(Uses::of).unwrap_or_default();
+            let uses = key.as_deref().map(|key| keys.uses_of(key)).unwrap_or_default();
             signs.note_member(uses);
             if let Event::Open { container, .. } = event {
                 signs.note_container(uses, key.as_deref().unwrap_or_default(), *container == Container::List);

@@ -25,7 +25,8 @@ static PLAIN: LazyLock<AHashSet<u32>> = LazyLock::new(|| PLAIN_WORDS.split(' ').
 /// In a patient's record these are somebody else's.
 const OF_CLINICIANS: [&str; 2] = ["US_NPI", "MEDICAL_LICENSE"];
 /// Whom records are about.
-const SUBJECTS: [&str; 7] = ["customer", "employee", "patient", "client", "member", "applicant", "candidate"];
+const SUBJECTS: [&str; 9] =
+    ["customer", "employee", "patient", "client", "member", "applicant", "candidate", "tenant", "donor"];
 const GIVEN_WORDS: [&str; 8] =
     ["first", "firstname", "middle", "given", "forename", "vorname", "voornaam", "prénom"];
 /// The keys of an address whose number counts lines, and not people.

@@ -49,7 +49,8 @@ pub(crate) fn add_rows<'t>(
     end
 }
 
-fn add_row<'t>(
+/// Adds the arguments after a bracket as one record. Returns where they end.
+pub(crate) fn add_row<'t>(
     text: &'t str,
     opener: usize,
     columns: &[&'t str],

@@ -6,7 +6,11 @@ use aesp_record_model::{Container, Escapes, Form, Input, Records, Value};
 use aesp_tables::tuples;
 use memchr::memmem;
 
-use crate::{code, statement_logs::bound_columns};
+use crate::{
+    bound_arguments::add_row,
+    code,
+    statement_logs::{bound_columns, last_statement},
+};
 
 const KEY: &str = "Key (";
 const EQUALS: &str = ")=(";
@@ -15,18 +19,38 @@ const COLUMNS_BYTES: usize = 256;
 const BINDS: &str = "  [[\"";
 const STATEMENT: &str = "[SQL: ";
 const PARAMETERS: &str = "[parameters: ";
+/// What SQLAlchemy's log has before the parameters of the statement above.
+const ECHOES: [&str; 3] = ["[generated in ", "[cached since ", "[no key "];
+/// What TypeORM's log has between a statement and its parameters.
+const AFTER_STATEMENT: &str = " -- PARAMETERS: ";
+/// How long a logged statement is at most, and the remark before its parameters.
+const STATEMENT_BYTES: usize = 8_192;
+const REMARK_BYTES: usize = 96;
 
-/// Reads the positional parameters in SQLAlchemy's errors: `[SQL: INSERT INTO c (dob) VALUES (?)]`, then `[parameters: ('1984-03-09',)]`.
+/// Reads the positional parameters in the logs of SQLAlchemy and TypeORM, and in the former's errors: `[SQL: …]`, then `[parameters: (…)]`.
 pub(crate) fn parameters<'t>(input: Input<'t, '_>, records: &mut Records<'t>) {
     let text = input.text;
     let mut statement = None;
+    let mut read_to = input.start;
     for start in memchr::memchr_iter(b'[', &text.as_bytes()[input.start..]).map(|at| input.start + at) {
+        let before =
+            || &text[text.ceil_char_boundary(read_to.max(start.saturating_sub(STATEMENT_BYTES)))..start];
         if text[start..].starts_with(STATEMENT) {
             statement = Some(start + STATEMENT.len());
         } else if text[start..].starts_with(PARAMETERS)
             && let Some(from) = statement.take()
         {
             parameter_rows(text, start + PARAMETERS.len(), &bound_columns(&text[from..start]), records);
+        } else if text[..start].ends_with(AFTER_STATEMENT) {
+            let line = before().rsplit('\n').next().unwrap_or_default();
+            add_row(text, start, &bound_columns(line), records);
+            read_to = start;
+        } else if ECHOES.iter().any(|echo| text[start..].starts_with(echo)) {
+            let remark = text[start..text.floor_char_boundary(start + REMARK_BYTES)].find("] ");
+            if let Some((length, statement)) = remark.zip(last_statement(before())) {
+                parameter_rows(text, start + length + "] ".len(), &bound_columns(statement), records);
+            }
+            read_to = start;
         }
     }
 }

@@ -55,7 +55,7 @@ pub(crate) fn read<'t>(input: Input<'t, '_>, records: &mut Records<'t>) {
 }
 
 /// Returns the last statement in a text, without the margin of the line below it.
-fn last_statement(text: &str) -> Option<&str> {
+pub(crate) fn last_statement(text: &str) -> Option<&str> {
     let lines = &text[..text.rfind('\n')?];
     let lower = lines.to_ascii_lowercase();
     let starts = VERBS.map(|verb| lower.rfind(verb));

@@ -29,6 +29,8 @@ const PASSWORD_NAMES: [&str; 8] =
     ["pass", "passwd", "pwd", "pw", "token", "apikey", "api_key", "x-oauth-basic"];
 /// Code hosts take a token as a URL's user. A shorter one may be public, as that of Sentry's DSN is.
 const MIN_TOKEN_BYTES: usize = 40;
+/// One with mixed case and digits in several places may be shorter.
+const MIN_KEY_BYTES: usize = 12;
 /// Source: OData JSON Format 4.01, "Control Information".
 const ODATA_TERMS: [&str; 7] = ["bind", "context", "count", "delta", "etag", "id", "type"];
 
@@ -111,7 +113,9 @@ impl Scan<'_, '_> {
             let data_type = &self.rules.builtin.password;
             let hit = Hit::new(sign - password.len(), sign, data_type, 0.9, Basis::Surroundings);
             self.hits.push(Hit { escapes: Escapes::Percent, ..hit });
-        } else if self.text[..start].ends_with("https://") && is_token(user) {
+        } else if (self.text[..start].ends_with("https://") && is_token(user))
+            || (password.is_empty() && is_key(user))
+        {
             let data_type = &self.rules.builtin.password;
             self.hits.push(Hit::new(start, start + user.len(), data_type, 0.9, Basis::Surroundings));
         }
@@ -269,4 +273,14 @@ fn is_token(user: &str) -> bool {
     user.len() >= MIN_TOKEN_BYTES
         && user.bytes().all(|byte| byte.is_ascii_alphanumeric())
         && plausible::random_secret(user)
+}
+
+/// Returns whether a URL's user, without a password, is the secret itself, as for Redis and in Symfony's DSNs.
+fn is_key(user: &str) -> bool {
+    let digits = user.split(|sign: char| !sign.is_ascii_digit()).filter(|run| !run.is_empty());
+    user.len() >= MIN_KEY_BYTES
+        && user.bytes().all(|byte| byte.is_ascii_alphanumeric())
+        && user.contains(char::is_uppercase)
+        && user.contains(char::is_lowercase)
+        && digits.count() > 1
 }

@@ -181,7 +181,8 @@ pub fn names_kubernetes_secret(key: &str, value: &str) -> bool {
     let has_ending =
         ["-tls", "-cert", "-certs", "-creds", "-credentials"].iter().any(|ending| value.ends_with(ending));
     let names_entry = key.ends_with("Key") && value.ends_with("-password") && is_slug(value);
-    (is_reference || names_entry || (key == "secret" && has_ending))
+    let is_annotation = key.contains("kubernetes.io/") && key.ends_with("-secret");
+    (is_reference || is_annotation || names_entry || (key == "secret" && has_ending))
         && value.bytes().all(|byte| matches!(byte, b'a'..=b'z' | b'0'..=b'9' | b'-' | b'.'))
 }
 

@@ -8,7 +8,7 @@ use crate::{
 };
 
 const MAX_BYTES: usize = 128;
-const CONJUNCTIONS: [&str; 7] = [" & ", " and ", " und ", " + ", " / ", "&", "/"];
+const CONJUNCTIONS: [&str; 9] = [" & ", " and ", " und ", " + ", " / ", " c/o ", " t/a ", "&", "/"];
 /// Words of firms, departments and captions.
 #[rustfmt::skip]
 const NOT_IN_COUPLES: [&str; 22] = [
@@ -50,10 +50,19 @@ pub fn is_path(value: &str) -> bool {
     value.contains('/') && !value.contains(' ') && value.contains(char::is_lowercase)
 }
 
+/// Returns whether a value is a couple with a full name, in which not all words are common: `Joy and Ray Nankervis`, `Mr & Mrs Patel`.
+pub fn names_people(value: &str) -> bool {
+    is_couple(value) && partners(value).is_some_and(|(one, other)| is_full_name(one) || is_full_name(other))
+}
+
+fn is_full_name(value: &str) -> bool {
+    plausible::full_name(value) && !everyday::is_ordinary_phrase(value)
+}
+
 /// For keys such as `owner`, whose value may as well be a role or a firm.
 pub fn full_name_or_couple(value: &str) -> bool {
     let has_full_name = |(one, other)| plausible::full_name(one) || plausible::full_name(other);
-    (plausible::full_name(value) && !everyday::is_ordinary_phrase(value))
+    is_full_name(value)
         || crate::east_asian::is_name(value)
         || names::is_inverted_without_space(value)
         || (is_couple(value) && partners(value).is_some_and(has_full_name))

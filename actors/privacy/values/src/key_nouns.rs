@@ -15,8 +15,11 @@ const PERSONS_ROLES: &str = "policyholder|accountholder|leaseholder|keyholder|ho
     claimant|volunteer|pupil|carer|caregiver|nominee|heir|referee|signatory|cosigner|occupant|interviewer|interviewee|instructor|tutor|coach|\
     mentor|therapist|dentist|surgeon|attorney|lawyer|solicitor|technician|speaker|athlete|bride|groom|husband|wife|sibling|relative|victim|\
     voter|taxpayer|son|daughter|brother|sister|grandparent|grandmother|grandfather|nanny|childminder|midwife|housemate|roommate|lodger";
-/// Words that firms, programs and other things have too.
-const OTHER_ROLES: &str = "who|client|shareholder|parent|tenant|plaintiff|defendant|trustee|lessee|driver|caller|player|relation|gp";
+/// The parties of contracts and cases, which may be firms.
+const PARTIES: &str =
+    "shareholder|tenant|subtenant|renter|plaintiff|defendant|trustee|lessee|lessor|occupier|executor";
+/// Words that programs and other things have too.
+const OTHER_ROLES: &str = "who|client|parent|driver|caller|player|relation|gp";
 /// Besides those that the detector's table of keys has.
 const THING_WORDS: &str = "host|server|machine|computer|device|node|cluster|domain|network|database|db|schema|index|bucket|queue|topic|\
     folder|directory|dir|path|document|doc|attachment|image|sheet|page|form|template|report|dashboard|view|field|key|tag|type|class|kind|\
@@ -48,7 +51,7 @@ pub fn is_usual_label(label: &str) -> bool {
 /// Returns whether a noun in lower case mostly stands for a person.
 pub fn is_role(noun: &str) -> bool {
     static ROLES: LazyLock<AHashSet<&str>> =
-        LazyLock::new(|| list(PERSONS_ROLES).chain(list(OTHER_ROLES)).collect());
+        LazyLock::new(|| [PERSONS_ROLES, PARTIES, OTHER_ROLES].into_iter().flat_map(list).collect());
     ROLES.contains(noun)
 }
 
@@ -56,6 +59,12 @@ pub fn is_role(noun: &str) -> bool {
 pub fn is_persons_role(noun: &str) -> bool {
     static ROLES: LazyLock<Words> = LazyLock::new(|| Words::of(list(PERSONS_ROLES)));
     ROLES.has(noun)
+}
+
+/// Returns whether a noun in any letter case stands for people, or for a party that may be a firm.
+pub fn is_party(noun: &str) -> bool {
+    static ROLES: LazyLock<Words> = LazyLock::new(|| Words::of(list(PERSONS_ROLES).chain(list(PARTIES))));
+    ROLES.has(noun) || noun.strip_suffix('s').is_some_and(|singular| ROLES.has(singular))
 }
 
 /// Returns whether it stands for a thing or a place.

@@ -40,7 +40,7 @@ pub fn is_salutation(cell: &str) -> bool {
 }
 
 /// Returns what follows a title that only people have. Brands have `Dr`, and programs `MS`.
-pub(crate) fn after_salutation(text: &str) -> Option<&str> {
+pub fn after_salutation(text: &str) -> Option<&str> {
     let (title, rest) = text.split_once(' ')?;
     let is_title =
         matches!(title.trim_end_matches('.'), "Mr" | "Mrs" | "Ms" | "Mx" | "Herr" | "Herrn" | "Frau" | "Mme");
@@ -90,10 +90,11 @@ pub fn with_former_name(value: &str) -> &str {
 
 /// Returns the words of a name, without its titles. A double name gives its halves too.
 pub fn words(name: &str) -> impl Iterator<Item = &str> {
-    let with_halves = name.split([' ', ',', '^', '(', ')', '[', ']']).flat_map(|word| {
-        let halves = word.split('-').filter(move |half| half.len() < word.len() && !is_title(word));
-        std::iter::once(word).chain(halves)
-    });
+    let with_halves =
+        name.split([' ', ',', '^', '(', ')', '[', ']', '/', '&', '\r', '\n']).flat_map(|word| {
+            let halves = word.split('-').filter(move |half| half.len() < word.len() && !is_title(word));
+            std::iter::once(word).chain(halves)
+        });
     with_halves.filter(|word| {
         let is_capitalised = word.starts_with(char::is_uppercase)
             && word.chars().count() > 1

@@ -24,6 +24,11 @@ const ABSENT: [&str; 26] = [
     "none", "null", "nil", "n/a", "na", "nan", "unknown", "undefined", "true", "false", "yes", "string", "str", "required", "optional",
     "redacted", "hidden", "empty", "not set", "not provided", "anonymous", "tbd", "\\N", "missing", "same as above", "not available",
 ];
+/// What people type where they have no address.
+#[rustfmt::skip]
+const NO_PLACES: [&str; 11] = [
+    "tbc", "not given", "not known", "not supplied", "not stated", "not applicable", "as above", "see above", "none given", "to follow", "same as billing",
+];
 #[rustfmt::skip]
 const NOT_IN_NAMES: [&str; 36] = [
     "inc", "llc", "ltd", "gmbh", "corp", "corporation", "company", "plc", "team", "support", "bot", "admin", "administrator", "service",
@@ -146,7 +151,7 @@ pub fn leading_name(text: &str) -> &str {
 
 /// For keys such as `city`.
 pub fn place(value: &str) -> bool {
-    value.len() <= 512 && present(value) && !value.contains("://")
+    value.len() <= 512 && present(value) && !value.contains("://") && !is_among(&NO_PLACES, value)
 }
 
 /// For the key `address`, which also names hosts, wallets and memory.

@@ -3,13 +3,13 @@
 use std::collections::BTreeMap;
 
 use aesp_decode::{
-    aliases::{Alias, NAME_COLUMNS, aliases_in},
+    aliases::{Alias, NAME_COLUMNS, aliases_in, tables_in},
     expressions::shown_by_heading,
 };
 use aesp_values::key_words::words;
 
 use super::{Key, Keys, Role};
-use crate::{rule::is_among, unusual::needs_digit};
+use crate::{member_names::Uses, rule::is_among, unusual::needs_digit};
 
 /// Through how many subqueries a column is followed.
 const MAX_RENAMINGS: usize = 4;
@@ -36,20 +36,20 @@ const NAMELESS: [&str; 16] = [
 const TABLE_SUFFIXES: [&str; 14] =
     ["backup", "bak", "old", "new", "copy", "tmp", "temp", "archive", "view", "table", "tbl", "list", "data", "master"];
 
-/// Tables of goods, whose names may read as people's.
+/// Tables of things, whose names may read as people's.
 #[rustfmt::skip]
-const GOODS: [&str; 13] = [
-    "product", "item", "track", "album", "song", "book", "movie", "film", "genre", "category", "categories", "playlist", "plan",
+const THINGS: [&str; 32] = [
+    "product", "item", "track", "album", "song", "book", "movie", "film", "genre", "category", "categorie", "playlist", "plan", "role", "permission",
+    "team", "project", "department", "organization", "organisation", "org", "workspace", "repository", "repositorie", "key", "token", "tag", "label",
+    "course", "feature", "country", "countrie",
 ];
+/// What an alias of the value of a pair stands for.
+const VALUE: &str = "value";
 
-fn is_of_goods(table: &str) -> bool {
-    is_among(&GOODS, table) || is_among(&GOODS, table.trim_end_matches(['s', 'S']))
-}
-
-/// Returns whether a column is the `name` in a table of goods.
-fn names_goods(alias: &Alias<'_>) -> bool {
+/// Returns whether a column is the `name` in a table of things.
+fn names_thing(alias: &Alias<'_>) -> bool {
     matches!(alias.columns[..], [column] if column.eq_ignore_ascii_case("name"))
-        && matches!(alias.tables[..], [table] if is_of_goods(table))
+        && matches!(alias.tables[..], [table] if is_among(&THINGS, row_of(table)))
 }
 
 /// Returns what a table lists, in the singular: the `customer` of `crm_customers_2024`.
@@ -82,13 +82,16 @@ impl Keys {
     #[must_use]
     pub fn aliases_in(&self, query: &str) -> BTreeMap<String, String> {
         let aliases = aliases_in(query);
-        let mut found = BTreeMap::<String, String>::new();
+        let mut found = if aliases.is_empty() { BTreeMap::new() } else { self.named_by_tables(query) };
         for alias in (0..MAX_RENAMINGS).flat_map(|_| &aliases) {
             let name = alias.name.to_lowercase();
             let columns = alias.columns.iter().filter_map(|column| {
                 let own = || self.is_sensitive(column).then(|| (*column).to_owned());
                 let name = || self.key_of_name(alias, column).map(str::to_owned);
-                found.get(&column.to_lowercase()).cloned().or_else(own).or_else(name)
+                // Another table's `name` may be a person's.
+                let is_own_name = alias.is_stored && is_among(&NAME_COLUMNS, column);
+                let renamed = if is_own_name { None } else { found.get(&column.to_lowercase()).cloned() };
+                renamed.or_else(own).or_else(name)
             });
             let mut columns = Vec::from_iter(columns);
             // Beside a field, a role is rather a step of its path: `meta -> 'person' ->> 'dob'`.
@@ -113,10 +116,45 @@ impl Keys {
         found.retain(|alias, column| self.hides(alias, column));
         found.extend(counts.into_iter().map(|name| (name.clone(), format!("count_{name}"))));
         let mut names = aliases.iter().filter(|alias| alias.name.eq_ignore_ascii_case("name")).peekable();
-        if names.peek().is_some() && names.all(names_goods) {
+        if names.peek().is_some() && names.all(names_thing) {
             found.insert("name".into(), "product_name".into());
         }
+        let is_value = |name: &&str| Uses::of(name).has(Uses::VALUE);
+        for alias in
+            aliases.iter().filter(|alias| alias.columns.iter().any(is_value) && !is_value(&alias.name))
+        {
+            if !self.read(alias.name.as_bytes()).matters() {
+                found.entry(alias.name.to_lowercase()).or_insert_with(|| VALUE.into());
+            }
+        }
         found
+    }
+
+    /// Returns the columns whose type only their table's name gives, such as the `key` of `api_keys`.
+    fn named_by_tables(&self, query: &str) -> BTreeMap<String, String> {
+        let mut found = BTreeMap::new();
+        for table in tables_in(query) {
+            let key = self.read_name(table.as_bytes());
+            let Some(rule) = key.rules.first() else { continue };
+            let own = match row_of(table).to_ascii_lowercase().as_str() {
+                "key" | "token" if rule.data_type.is_secret() => "key",
+                "code" if rule.data_type.is_secret() => "code",
+                _ if rule.data_type.is_secret() => VALUE,
+                _ if rule.data_type.identifies && !key.is_mail() => "number",
+                _ => continue,
+            };
+            found.extend([own, VALUE].map(|column| (column.to_owned(), table.to_owned())));
+        }
+        found
+    }
+
+    /// Returns what a member may be used for. A query may have renamed the value of a pair.
+    #[inline]
+    #[must_use]
+    pub fn uses_of(&self, name: &str) -> Uses {
+        let is_value = !self.aliases.is_empty()
+            && self.aliases.get(&name.to_lowercase()).is_some_and(|column| column == VALUE);
+        if is_value { Uses::VALUE } else { Uses::of(name) }
     }
 
     /// Returns the key for one of an alias's columns, if it is a name in a table of people.

@@ -139,6 +139,9 @@ pub(super) static ROWS: &[Row] = &[
     likely("PASSWORD_HASH", "a password's hash", "$2a$|$2b$|$2y$|$argon2|$6$", r"\$2[aby]\$\d\d\$[A-Za-z0-9./]{53}|\$argon2i?d?\$v=\d+\$[a-z\d=,]+\$[A-Za-z0-9+/]+\$[A-Za-z0-9+/]+|\$6\$(?:rounds=\d+\$)?[\w./]{1,16}\$[\w./]{86}")
         .examples(&["«$2b$12${a53}»", "«$6$rounds=5000${a16}${a86}»"]),
     // Those of `htpasswd`, `shadow`, WordPress, Drupal, Django and PostgreSQL.
+    // Compose needs each `$` twice.
+    likely("PASSWORD_HASH", "", "$$apr1$$|$$2y$$|$$2a$$|$$2b$$", r"\$\$(?:apr1\$\$[\w./]{8}\$\$[\w./]{22}|2[aby]\$\$\d\d\$\$[\w./]{53})")
+        .check(|_| true).examples(&["users=ops:«$$apr1$${a8}$${a22}»"]),
     likely("PASSWORD_HASH", "", "$apr1$|$1$|$5$|$y$|$P$|$S$|:{SHA}|pbkdf2_sha|SCRAM-SHA-256$",
         r"\$(?:apr1|1|5|y)\$(?:[\w./=]{1,43}\$){1,2}[\w./]{22,43}|\$P\$[\w./]{31}|\$S\$[\w./]{52}|:(?<v>\{SHA\}[\w+/]{27}=)|pbkdf2_sha\d+\$\d+\$\w+\$[\w+/]{27,}=*|SCRAM-SHA-256\$\d+:[\w+/=]+\$[\w+/=]+:[\w+/]+=*")
         .check(|_| true)
@@ -196,6 +199,8 @@ pub(super) static ROWS: &[Row] = &[
     PASSWORD.check(plausible::pin).fields("pin").examples(&["PIN: «4921»", "reset_pin: 13", "pin: latest"]),
     PASSWORD.check(|value| plausible::pin(value) && value.len() != 6).fields("pincode").examples(&["SIM_PIN_CODE=«4821»"]),
     PASSWORD.check(plausible::pin).fields("sim pincode|card pincode|door pincode|alarm pincode|user pincode").examples(&["card_pin_code=«482193»"]),
+    // A plant's alarms and an airport's gates have codes too.
+    PASSWORD.check(plausible::pin).fields("door code|entry code|key safe code|keysafe code|key box code|lockbox code|lock box code|padlock code|burglar alarm code").examples(&["Key safe code: «4821»", "alarm_code: 7730"]),
     PASSWORD.check(plausible::password_not_word).fields("security credentials").examples(&["java.naming.security.credentials=«Wint3rx9»"]),
     PASSWORD.at("password is|--password ").alone(0.7, r#"(?i:password is:?|--password) ["']?(?<v>[^\s"']{5,}[^\s"'.,])(?<r>)"#).check(plausible::password_not_word)
         .examples(&["My password is «hunter22».", "The password is incorrect."]),
@@ -217,10 +222,22 @@ pub(super) static ROWS: &[Row] = &[
     // A rule of Redis's access control lists.
     PASSWORD.at(" on >").alone(0.8, r#" on >(?<v>[^\s"'<>]{6,128})(?<r> [~+&a-])"#).check(plausible::password)
         .examples(&["user worker on >«Wint3rx9» ~jobs:* +@all", "it goes on >twelve times"]),
+    // The blocks of FactoryBot and RSpec, an assertion of Jest, and bcrypt's function where it is imported alone.
+    PASSWORD.at("password { |password) { |password_confirmation { ").check(plausible::password_not_word)
+        .alone(0.8, r#"password(?:_confirmation)?\)? \{ ["'](?<v>[^\s"'{]{4,128})(?<r>["'] \})"#)
+        .examples(&["password { \"«Wint3rx9»\" }", "let(:password) { '«Wint3rx9»' }", "password { \"pw#{n}1\" }"]),
+    PASSWORD.at("password).to").check(plausible::password_not_word)
+        .alone(0.8, r#"(?i:password)\)\.to(?:Be|Equal|StrictEqual)\(["'](?<v>[^\s"']{4,128})(?<r>["']\))"#)
+        .examples(&["expect(cfg.password).toEqual('«Wint3rx9»');", "expect(typeof cfg.password).toBe('string');"]),
+    PASSWORD.at("await hash(").check(plausible::password_not_word).alone(0.8, r#"await hash\(["'](?<v>[^\s"']{4,128})(?<r>["'], 1\d\))"#)
+        .examples(&["await hash('«Wint3rx9»', 10);", "await hash('sha256', data);"]),
+    PASSWORD.check(plausible::password_not_word).fields("plaintext value").examples(&["plaintext_value = \"«Wint3rx9»\""]),
+    PASSWORD.at("pragma key|pragma rekey").check(plausible::password_not_word).alone(0.8, r"(?i:pragma (?:re)?key) ?= ?'(?<v>[^\s'{]{4,128})(?<r>')")
+        .examples(&["PRAGMA key = '«Wint3rx9»';", "PRAGMA key = '%s';"]),
     // A script for Expect answers a prompt.
     PASSWORD.at("expect \"").check(plausible::password_not_word)
         .alone(0.8, r#"expect "[^\n"]{0,24}assword[^\n"]{0,24}"\s{1,16}(?:\{\s{0,16})?(?:exp_)?send (?:-- )?"(?<v>[^\s"$\\]{4,128})(?<r>\\[rn]")"#)
-        .examples(&["expect \"password:\"\nsend \"«Wint3rx9»\\r\"", "expect \"Password:\" { send \"$secret\\r\" }"]),
+        .examples(&["expect \"password:\"\nsend \"«Wint3rx9»\\r\"", "expect \"password:\"\nsend \"$secret\\r\""]),
     PASSWORD.at("pin ").alone(0.7, r"PIN (?:is )?(?<v>\d{4,6})(?<r>[^\d]|$)").examples(&["Her card has the PIN «4821».", "pin 1024", "PIN 13"]),
     PASSWORD.at("password is: ").alone(0.7, r"(?i:password is): +(?<v>[A-Za-z]{4,64})(?<r>\.?\r?(?:\n|$))").check(passwords::is_no_verdict)
         .examples(&["Your password is: «tiger»\nThanks", "The password is: invalid", "Your password is: too short"]),

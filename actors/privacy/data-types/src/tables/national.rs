@@ -96,6 +96,8 @@ pub(super) static ROWS: &[Row] = &[
     id("NATIONAL_ID", "", r"\d\d \d{6} [A-Z] \d\d ?\d").fields("national id").examples(&["SV-Nummer: «12 040571 K 013»"]),
     id("TAX_ID", "a tax number", ANY_NUMBER).check(is_long).named("tax id|tax ref|taxpayer id|tax number|tax no|tax identification")
         .weak_fields("tin").examples(&["taxId=«12-3456789»", "tax: 123456"]),
+    // The British Unique Taxpayer Reference. In India the key has the number of a transfer, which is longer.
+    id("TAX_ID", "", r"\b\d{5} ?\d{5}K?\b").named("utr|unique taxpayer reference|tax reference").examples(&["UTR: «12345 67895»", "UTR: 412345678951"]),
     // Mexico's. The key also has the numbers of standards.
     id("TAX_ID", "", r"[A-Z&]{3,4}[ -]?\d{6}[ -]?[A-Z\d]{3}").named("rfc").examples(&["RFC: «GODE561231GR8»", "RFC: 5322"]),
 ];

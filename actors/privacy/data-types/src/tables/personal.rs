@@ -70,6 +70,9 @@ pub(super) static ROWS: &[Row] = &[
             lname|mname|pt name|name first|name last|name middle|last name prev|name on card|additional name|ename|cust fnm|cust lnm|emp fnm|emp lnm|first nm|first nme|frst nm|fst nm|gvn nm|last nm|last nme|lst nm|middle nm|mid nm|nachn|file as|gecos|ship name|credit card name|cc name|unstructured name")
         .examples(&["firstName: «Ada»", "customer_name='«Ada de Byron»'", "Name: «Ada Byron»\nBorn: 1815", "file_name: Report", "first_name: None"]),
     PERSON.check(couples::name_not_path).fields("full name").examples(&["full_name: «Ann & Bob Polglase»", "full_name: Acme/Hello-World"]),
+    // The blocks of FactoryBot and RSpec.
+    PERSON.at("first_name { |last_name { |first_name) { |last_name) { ").check(plausible::capitalised_name)
+        .alone(0.8, r#"(?:first|last)_name\)? \{ "(?<v>[^"{\n]{2,64})(?<r>" \})"#).examples(&["last_name { \"«Penhallow»\" }", "last_name { Faker::Name.last_name }"]),
     // The other party of a booking in SWIFT's MT940, as German banks structure its field 86.
     PERSON.at("?32").alone(0.8, r"\?32(?<v>[^?\r\n\\]{5,27})(?<r>)").check(|name| plausible::full_name(name) && !places::names_place(name))
         .examples(&[":86:177?20Miete?32«Hildrun Pfannenstiel»?34997", ":86:177?32Stadtwerke Ulm GmbH?34997"]),
@@ -168,9 +171,9 @@ pub(super) static ROWS: &[Row] = &[
     row("US_BANK_NUMBER", "a bank account number", IDENTIFIER).shape(r"\d{6,17}").context("bank account|checking account|savings account|account number|acct")
         .fields("bank account|bank a c|bank acct|checking account|checking acct|savings account|savings acct|account number|account no|account num|acct number|acct no|acct num|account nbr|acct nbr|a c no|a c number|acc no|acc number|\
             counterparty account|beneficiary account|payee account")
-        .weak_fields("acct|konto|kto|compte|cuenta|conta|conto|rekening").examples(&["bank account «000123456789»", "account 123456789"]),
+        .weak_fields("acct|a c|konto|kto|compte|cuenta|conta|conto|rekening").examples(&["bank account «000123456789»", "account 123456789"]),
     // A British account after its sort code.
-    row("US_BANK_NUMBER", "", IDENTIFIER).shape(r"\d\d-\d\d-\d\d[ ,/]{1,3}\d{8}").context("bank|account|sort code")
+    row("US_BANK_NUMBER", "", IDENTIFIER).shape(r"\d\d-\d\d-\d\d[ ,/]{1,3}\d{8}").context("bank|account|sort code").fields("bank details|bank detail|account details")
         .examples(&["Bank: «20-00-00 12345678»", "Sort code / account: «20-00-00 / 12345678»", "built 27-01-02 12345678"]),
     row("US_BANK_NUMBER", "", IDENTIFIER).at("sort code")
         .alone(0.9, r"(?i:sort code)[:\s]{1,3}\d\d[- ]?\d\d[- ]?\d\d[,;.\s]{1,4}(?i:account|acc|a/c)[.:#\s]{1,3}(?<v>\d{8})(?<r>)\b")

@@ -91,7 +91,7 @@ const HARMLESS: &str = "mem addr|mem address|memory address|base addr|base addre
     virtual address|load address|return addr|bind addr|bind address|listen addr|listen address|line no|line num|line number|\
     cells|alloc cell|new cell|font candidate|font family name|user agent|sns|cps|test pass|tests pass|first pass|second pass|last pass|render pass|compute pass|boarding pass|\
     high pass|low pass|band pass|proxy pass|fastcgi pass|uwsgi pass|grpc pass|by pass|magic cookie|syn cookie|existing secret|auth0|\
-    enclaveapi|enum member|struct member|sheet candidate|release candidate|prüfnummer|abrufnummer|aufrufnummer";
+    time at address|years at address|months at address|time at current address|years at current address|enclaveapi|enum member|struct member|sheet candidate|release candidate|prüfnummer|abrufnummer|aufrufnummer";
 
 /// Adds the words, and then the translations of all words and fields.
 pub fn add_words(keys: &mut Keys) {

@@ -1,5 +1,7 @@
 //! Finds the table that a query takes a column from.
 
+use std::ops::Range;
+
 use aesp_records::is_among;
 
 use crate::sql_tokens::{Tokens, is_in_name};
@@ -17,52 +19,98 @@ struct Table<'q> {
     name: &'q str,
     /// The word after its name, which may be a keyword.
     alias: &'q str,
+    /// How many `UNION`s stand before it.
+    branch: usize,
 }
 
-pub(super) struct Tables<'q>(Vec<Table<'q>>);
+pub(super) struct Tables<'q> {
+    tables: Vec<Table<'q>>,
+    /// The offsets of the `UNION`s.
+    unions: Vec<usize>,
+    /// The names that `WITH` gives to subqueries.
+    subqueries: Vec<&'q str>,
+}
 
 impl<'q> Tables<'q> {
     pub(super) fn of(query: &'q str) -> Self {
-        let words = Vec::from_iter(Tokens { query, at: 0 }.map(|token| unquoted(&query[token])));
+        let tokens = Vec::from_iter(Tokens { query, at: 0 });
+        let words = Vec::from_iter(tokens.iter().map(|token| unquoted(&query[token.clone()])));
+        let is_union = |token: &&Range<usize>| query[(*token).clone()].eq_ignore_ascii_case("union");
+        let unions = Vec::from_iter(tokens.iter().filter(is_union).map(|token| token.start));
         let mut is_in_from = false;
         let starts = (0..words.len()).filter(|at| {
             let word = words[*at];
             is_in_from = word.eq_ignore_ascii_case("from") || (is_in_from && !is_among(&AFTER_TABLES, word));
             is_among(&["from", "join", "update"], word) || (is_in_from && word == ",")
         });
-        Self(starts.take(MAX_TABLES).filter_map(|at| table(&words[at + 1..])).collect())
+        let table_after = |at: usize| table(&words[at + 1..], branch_at(&unions, tokens[at].start));
+        let tables = starts.take(MAX_TABLES).filter_map(table_after).collect();
+        let subqueries = (0..words.len()).filter_map(|at| subquery(&words[at..])).take(MAX_TABLES).collect();
+        Self { tables, unions, subqueries }
     }
 
-    /// Returns the table of `c.*`, or those of `*`.
-    pub(super) fn of_star(&self, star: &str) -> Vec<&'q str> {
+    /// Returns the table of `c.*`, or those of `*`, at an offset.
+    pub(super) fn of_star(&self, star: &str, offset: usize) -> Vec<&'q str> {
         match star.strip_suffix(".*") {
-            Some(qualifier) => self.called(qualifier),
-            None => self.names(),
+            Some(qualifier) => self.called(qualifier, offset),
+            None => self.near(offset).map(|table| table.name).collect(),
         }
     }
 
-    /// Returns the tables that one of the [`NAME_COLUMNS`] in an expression may be from. A subquery has its own.
-    pub(super) fn of_name(&self, expression: &'q str) -> Vec<&'q str> {
+    /// Returns whether an expression is a column of a stored table, such as `r.name`, and so no alias from a subquery.
+    pub(super) fn is_stored(&self, expression: &str, offset: usize) -> bool {
+        let Some((qualifier, _)) = expression.split_once('.') else { return false };
+        let qualifier = qualifier.rsplit(['(', ' ']).next().unwrap_or(qualifier);
+        matches!(self.called(qualifier, offset)[..], [table] if !is_among(&self.subqueries, table))
+    }
+
+    /// Returns the tables that one of the [`NAME_COLUMNS`] in an expression at an offset may be from. A subquery has its own.
+    pub(super) fn of_name(&self, expression: &'q str, offset: usize) -> Vec<&'q str> {
         let words =
             Vec::from_iter(Tokens { query: expression, at: 0 }.map(|token| unquoted(&expression[token])));
         let Some(at) = words.iter().position(|word| is_among(&NAME_COLUMNS, word)) else {
             return Vec::new();
         };
         if let [.., qualifier, "."] = words[..at] {
-            return self.called(qualifier);
+            return self.called(qualifier, offset);
         }
         let own = Self::of(expression);
-        if own.0.is_empty() { self.names() } else { own.names() }
+        if own.tables.is_empty() { self.near(offset).map(|table| table.name).collect() } else { own.names() }
     }
 
-    fn called(&self, qualifier: &str) -> Vec<&'q str> {
+    fn called(&self, qualifier: &str, offset: usize) -> Vec<&'q str> {
         let is_named = |name: &str| name.eq_ignore_ascii_case(unquoted(qualifier));
-        let table = self.0.iter().find(|table| is_named(table.alias) || is_named(table.name));
+        let table =
+            self.near(offset).chain(&self.tables).find(|table| is_named(table.alias) || is_named(table.name));
         Vec::from_iter(table.map(|table| table.name))
     }
 
-    fn names(&self) -> Vec<&'q str> {
-        self.0.iter().map(|table| table.name).collect()
+    /// Returns the tables in the branch of a `UNION` that has an offset, or all if that has none.
+    fn near(&self, offset: usize) -> impl Iterator<Item = &Table<'q>> {
+        let branch = branch_at(&self.unions, offset);
+        let has_own = self.tables.iter().any(|table| table.branch == branch);
+        self.tables.iter().filter(move |table| table.branch == branch || !has_own)
+    }
+
+    pub(super) fn names(&self) -> Vec<&'q str> {
+        self.tables.iter().map(|table| table.name).collect()
+    }
+}
+
+fn branch_at(unions: &[usize], offset: usize) -> usize {
+    unions.partition_point(|union| *union < offset)
+}
+
+/// Returns the name that some tokens declare, if they begin like `WITH t AS` or `, t (a, b)`.
+fn subquery<'q>(words: &[&'q str]) -> Option<&'q str> {
+    match words {
+        [lead, name, "(", ..] if is_among(&["with", "recursive", ","], lead) => Some(name),
+        [name, word, next, ..]
+            if word.eq_ignore_ascii_case("as") && is_among(&["(", "materialized", "not"], next) =>
+        {
+            Some(name)
+        }
+        _ => None,
     }
 }
 
@@ -71,9 +119,9 @@ fn unquoted(word: &str) -> &str {
 }
 
 /// Returns the table that some tokens begin with, without its schema.
-fn table<'q>(words: &[&'q str]) -> Option<Table<'q>> {
+fn table<'q>(words: &[&'q str], branch: usize) -> Option<Table<'q>> {
     let words = if words.get(1) == Some(&".") { &words[2..] } else { words };
     let (name, rest) = words.split_first().filter(|(name, _)| name.starts_with(is_in_name))?;
     let alias = rest.iter().find(|word| !word.eq_ignore_ascii_case("as")).copied().unwrap_or_default();
-    Some(Table { name, alias })
+    Some(Table { name, alias, branch })
 }

@@ -3,7 +3,7 @@
 use aesp_decode::json::Leaf;
 use aesp_records::Form;
 use aesp_scan::{Basis, Hit, rule_names};
-use aesp_values::{everyday, names, passphrases, passwords, plausible, source_code};
+use aesp_values::{couples, everyday, names, passphrases, passwords, plausible, source_code};
 
 use crate::remembered::parts::is_telling_word;
 
@@ -71,7 +71,9 @@ pub(super) fn is_certain(hit: &Hit<'_>, value: &str, form: Form) -> bool {
         _ if data_type.name == "DATE_OF_BIRTH" && !plausible::has_digit(value) => false,
         // A weak key is a guess, unless the value confirms it.
         rule_names::RECORD | rule_names::COLUMN if is_person => {
-            plausible::full_name(value) || (form == Form::Data && names::is_whole(value))
+            plausible::full_name(value)
+                || (form != Form::Literal && couples::names_people(value))
+                || (form == Form::Data && names::is_whole(value))
         }
         rule_names::PARENT if is_person => is_name(value, form),
         rule_names::RECORD | rule_names::COLUMN | rule_names::PARENT => {

@@ -63,6 +63,12 @@ pub(super) fn implied_key(heading: &str, value: &str) -> Option<&'static str> {
     }
 }
 
+/// Returns whether a key is that of a British bank's branch. The `Account` beside it is a bank account.
+#[inline]
+pub(super) fn names_sort_code(key: &str) -> bool {
+    is_among(&["sort code", "sort_code", "sortcode"], key)
+}
+
 /// Returns whether a number is written as American insurers write their members': `XEA901442817`.
 fn has_form_of_health_plan(value: &str) -> bool {
     let digits = value.trim_start_matches(|first: char| first.is_ascii_uppercase());

@@ -79,6 +79,12 @@ impl<'d> Doubts<'d> {
         self.waiting.len()
     }
 
+    /// Returns whether the earlier cells of a column without a type are names.
+    #[inline]
+    pub(super) fn has_names(&self, column: u64) -> bool {
+        self.unlisted.get(&column).is_some_and(Tally::is_of_people)
+    }
+
     pub(super) fn count_key(&mut self, is_common: bool) {
         self.named_keys += 1;
         self.common_keys += usize::from(is_common);
@@ -168,8 +174,7 @@ impl<'d> Doubts<'d> {
 
     fn takes_unlisted(&self, doubt: &Doubt<'d>) -> bool {
         let Kind::Unlisted(candidate) = doubt.kind else {
-            return doubt.kind == Kind::LowerCase
-                && self.unlisted.get(&doubt.column).is_some_and(Tally::is_of_people);
+            return doubt.kind == Kind::AmongNames && self.has_names(doubt.column);
         };
         let is_personal = doubt.kind.counts_in(doubt.shows);
         self.unlisted.get(&doubt.column).is_some_and(|tally| tally.takes(candidate, is_personal))
@@ -287,7 +292,7 @@ impl<'d> Evidence<'d> {
             may_be_addressee: false,
             may_be_label: scope.uses.has(Uses::LABEL),
         };
-        if matches!(kind, Kind::AmongHidden | Kind::LowerCase) {
+        if matches!(kind, Kind::AmongHidden | Kind::AmongNames) {
             return self.doubts.unsettled.push(doubt);
         }
         self.doubts.waiting.push(doubt);
@@ -397,7 +402,7 @@ impl<'d> Evidence<'d> {
                 self.accept(&doubt, rule_names::RECORD);
                 continue;
             }
-            if let Kind::Unlisted(_) | Kind::LowerCase = doubt.kind {
+            if let Kind::Unlisted(_) | Kind::AmongNames = doubt.kind {
                 if self.doubts.takes_unlisted(&doubt) {
                     self.accept(&doubt, rule_names::COLUMN);
                 }

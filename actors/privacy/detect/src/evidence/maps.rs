@@ -28,7 +28,7 @@ const SETTINGS: [&str; 66] = [
 const ACCOUNTS: [&str; 4] = ["user", "login", "account", "project"];
 
 /// The singular keys that can have entries end with one of these. In lower case, a `token` has too many meanings.
-const SINGULARS: [&str; 4] = ["password", "passwd", "secret", "key"];
+const SINGULARS: [&str; 5] = ["password", "passwd", "pwd", "secret", "key"];
 /// Beside the settings, these say how one secret is kept or sent.
 #[rustfmt::skip]
 const HANDLING: [&str; 15] = [

@@ -249,7 +249,7 @@ impl<'d> Name<'d> {
     fn read(keys: &'d Keys, text: &str) -> Self {
         Self {
             key: keys.read(text.as_bytes()),
-            uses: Uses::of(text),
+            uses: keys.uses_of(text),
             attribute: attributes::shown_by(text),
             hash: HASHER.hash_one(text),
             is_plain: is_plain(text),

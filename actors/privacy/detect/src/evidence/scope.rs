@@ -458,7 +458,7 @@ impl<'d> Evidence<'d> {
             scope.parent = outer.key;
             scope.source = source;
             scope.label = Some(number);
-            scope.uses = Uses::of(&label.text);
+            scope.uses = self.detector.rules.keys.uses_of(&label.text);
             scope.attribute = attributes::shown_by(&label.text);
             scope.column = mixed(outer.column, HASHER.hash_one(&label.text));
         }

@@ -71,8 +71,9 @@ impl Vocabulary for KnownKeys<'_> {
             || Map::of_variable(self.keys, name).is_some()
             || Enclosing::of_path(self.keys, name).is_some()
             || (self.has_hits && key.is_serial())
-            || aesp_data_types::unlisted::is_persons_role(name)
+            || aesp_data_types::unlisted::names_party(name)
             || name.eq_ignore_ascii_case("columns")
+            || super::document_numbers::names_sort_code(name)
             || (name == "kind" && *self.has_secret.get_or_init(|| self.text.contains("Secret")))
     }
 

@@ -14,7 +14,7 @@ use aesp_values::{
     captions, everyday, given_names, mailbox,
     masks::is_masked,
     names::{self, is_keyword_name, is_written_as_login},
-    passwords, phones, places, plausible, postal, source_code, things,
+    passwords, phones, plausible, postal, source_code, things,
 };
 
 use super::{
@@ -25,7 +25,7 @@ use super::{
         ADDRESS, BORN, COUNTED, HALF_NAMED, IN_DEPARTMENT, IN_SHOP, NAMED, NAMES_PERSON, PERSONAL, SUPPLIED,
         Scope,
     },
-    unlisted::{self, Candidate},
+    unlisted,
 };
 use crate::{Error, Place, labels::Labels, schema::Declared};
 
@@ -231,19 +231,7 @@ impl<'d> Evidence<'d> {
             (None, None) if leaf.place == Place::Text && !key.is_serial() && is_long_number(leaf.text) => {
                 self.untyped_number(scope, leaf)
             }
-            (None, None) if unlisted::may_be_name(leaf.text) => self.unlisted(scope, leaf),
-            (None, None)
-                if leaf.form() == Form::Data && unlisted::may_be_lower_case_name(name(), leaf.text) =>
-            {
-                let person = &self.detector.rules.builtin.person;
-                self.doubt(
-                    scope,
-                    Hit::new(0, leaf.text.len(), person, ODD, Basis::Surroundings),
-                    Kind::LowerCase,
-                    leaf,
-                )
-            }
-            (None, None) => {}
+            (None, None) => self.without_type(scope, leaf),
         }
     }
 
@@ -366,45 +354,6 @@ impl<'d> Evidence<'d> {
             let hit = Hit::new(0, value.len(), &rule.data_type, ODD, Basis::Surroundings);
             self.scratch.push(hit.by(rule_names::KEY));
         }
-    }
-
-    /// Notes a value that may be a person's name, though its key has no type.
-    fn unlisted(&mut self, scope: &Scope<'d>, leaf: &Leaf<'_>) {
-        let is_name = || {
-            plausible::full_name(leaf.text)
-                || (given_names::has_given_name(leaf.text) && plausible::name(leaf.text))
-        };
-        if scope.holds_names && scope.attribute == 0 && is_name() {
-            let person = &self.detector.rules.builtin.person;
-            let hit = Hit::new(0, leaf.text.len(), person, unlisted::CONFIDENCE, Basis::Surroundings);
-            return self.doubt(scope, hit, Kind::FullName, leaf);
-        }
-        let is_of_thing = scope.key.role == Role::Thing || scope.parent.role == Role::Thing;
-        if scope.key.matters() || is_of_thing {
-            return;
-        }
-        let name = Self::key_text(&self.labels, scope, leaf);
-        if is_among(&["title", "description"], name)
-            && plausible::full_name(leaf.text)
-            && !places::names_place(leaf.text)
-        {
-            let person = &self.detector.rules.builtin.person;
-            let hit = Hit::new(0, leaf.text.len(), person, unlisted::CONFIDENCE, Basis::Surroundings);
-            return self.doubt(scope, hit, Kind::Title, leaf);
-        }
-        let value = if leaf.form() == Form::Data { unlisted::without_remark(leaf.text) } else { leaf.text };
-        // An empty heading, or a list's item, says as little as an unknown key.
-        let name = if name.is_empty() && leaf.form() == Form::Data { "unknown" } else { name };
-        let Some(mut candidate) = Candidate::of(&self.detector.rules.keys, name, value) else { return };
-        // Programs give names to all kinds of things.
-        candidate.is_asked_for &= leaf.form() != Form::Literal;
-        // Any word of a sentence may stand before a colon.
-        if leaf.form() == Form::Prose && !candidate.is_asked_for && !candidate.is_confirmed {
-            return;
-        }
-        let person = &self.detector.rules.builtin.person;
-        let hit = Hit::new(0, value.len(), person, unlisted::CONFIDENCE, Basis::Surroundings);
-        self.doubt(scope, hit, Kind::Unlisted(candidate), leaf);
     }
 
     /// Notes a value that doesn't have its key's form.

@@ -138,7 +138,7 @@ impl<'d> Visitor for Finder<'d, '_> {
             Scalar::Null | Scalar::Boolean => true,
             Scalar::Number => false,
         };
-        let is_passed = is_plain && !has_own_rule(name) && Uses::of(name) == Uses::default();
+        let is_passed = is_plain && !has_own_rule(name) && self.keys.uses_of(name) == Uses::default();
         self.members += usize::from(is_passed);
         is_passed
     }
@@ -149,7 +149,8 @@ impl<'d> Visitor for Finder<'d, '_> {
             Step::Index(index) if !outer.is_text => Some(index),
             _ => None,
         };
-        let uses = outer.uses_of_cell(position, member.shape).unwrap_or_else(|| Uses::of(member.name()));
+        let uses =
+            outer.uses_of_cell(position, member.shape).unwrap_or_else(|| self.keys.uses_of(member.name()));
         if member.shape == Shape::List && (position.is_some() || uses.has(Uses::ROWS)) {
             scope.columns.clone_from(&outer.columns);
         }

@@ -66,6 +66,7 @@ mod one_person;
 mod one_record;
 mod ordinary;
 mod page_breaks;
+mod parties;
 mod parts_of_values;
 mod printed_layouts;
 mod printed_strings;

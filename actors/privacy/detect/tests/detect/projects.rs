@@ -207,3 +207,13 @@ fn a_makefile_sets_a_secret_and_a_validator_only_describes_one() {
         "password: required|min:8|confirmed\nphone: nullable|digits:10\n",
     ]);
 }
+
+#[test]
+fn the_secrets_of_a_deployment_are_found_and_their_names_are_not() {
+    check_texts(&[
+        "DB_PWD_RO=«PASSWORD Ro9Pw2xqLm»\nREDIS_URL=rediss://«PASSWORD R3disOnlyPw9Zq2»@cache:6380\nDB=mysql://ShopReader2024@db\n",
+        "annotations:\n  nginx.ingress.kubernetes.io/auth-secret: basic-auth\n",
+        "DB_SECRET = \"projects/123456/secrets/db-password/versions/3\"\n",
+        "SELECT * FROM users WHERE first_name LIKE '«PERSON %Sunniva%»' OR last_name LIKE '%LastName%';",
+    ]);
+}

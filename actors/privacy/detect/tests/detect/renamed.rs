@@ -169,9 +169,9 @@ fn a_value_has_the_key_that_its_rows_are_picked_by() {
     );
     let joined =
         "SELECT a.value x, b.value y FROM m a JOIN m b USING (id) WHERE a.key = 'dob' AND b.key = 'locale'";
-    assert_eq!(aliases(joined), ["x=dob"]);
+    assert_eq!(aliases(joined), ["x=dob", "y=value"]);
     let pivot = "SELECT max(CASE WHEN k = 'dob' THEN v END) x, max(CASE WHEN k = 'locale' THEN v END) y FROM m GROUP BY id";
-    assert_eq!(aliases(pivot), ["x=dob"]);
+    assert_eq!(aliases(pivot), ["x=dob", "y=value"]);
     for query in [
         "SELECT key, value FROM m WHERE key IN ('locale', 'last_name')",
         "SELECT count(value) n FROM m WHERE key = 'dob'",
@@ -319,4 +319,51 @@ fn an_alias_keeps_the_key_of_a_role() {
     let findings =
         detector.scan_text("[{'h': 'Denzil Trewin', 'c': 'Example Corp'}]", &Hints::default()).unwrap();
     assert_eq!(Vec::from_iter(findings.iter().map(|found| &found.value)), ["Denzil Trewin"]);
+}
+
+#[track_caller]
+fn check_answer(query: &str, answer: &str) {
+    let builtin = Detector::builtin();
+    let detector = builtin.with_aliases(&builtin.aliases_in(query));
+    let json = serde_json::json!(answer).to_string();
+    check_marked(&[&json, &answer.replace('\'', "\"")], |json| mask_with(&detector, json, &Hints::default()));
+}
+
+#[test]
+fn a_renamed_value_keeps_the_key_in_its_row() {
+    for (item, heading) in
+        [("substr(value, 1, 40) AS preview", "preview"), ("cast(value as text)", "cast(value as text)")]
+    {
+        let rows = format!(
+            "[{{'name': 'smtp_password', '{heading}': '«PASSWORD Sm7pSetting4»'}}, {{'name': 'theme', '{heading}': 'dark2'}}]"
+        );
+        check_answer(&format!("SELECT name, {item} FROM settings"), &rows);
+    }
+}
+
+#[test]
+fn each_name_is_judged_by_its_own_table() {
+    let from = "FROM users u JOIN roles r ON r.id = u.role";
+    assert_eq!(aliases(&format!("SELECT u.name, r.name AS role {from}")), ["name=full_name"]);
+    assert_eq!(aliases(&format!("SELECT u.email, r.name {from}")), ["name=product_name"]);
+    assert_eq!(aliases("SELECT name FROM products UNION SELECT name FROM customers"), ["name=full_name"]);
+    assert_eq!(aliases("SELECT t.name FROM teams t UNION SELECT t.name FROM users t"), ["name=full_name"]);
+    for query in [
+        "WITH t AS (SELECT last_name AS name FROM c) SELECT t.name AS who FROM t",
+        "WITH t (name) AS (SELECT last_name FROM c) SELECT s.name AS who FROM t s",
+        "SELECT s.name AS who FROM (SELECT last_name AS name FROM c) s",
+    ] {
+        assert_eq!(aliases(query), ["name=last_name", "who=last_name"], "{query}");
+    }
+}
+
+#[test]
+fn a_table_says_what_its_keys_and_numbers_are() {
+    let key = "«SECRET k7Qm2Xv9Lr4Tz8Wc1Yb6Nd3H»";
+    check_answer("SELECT * FROM api_keys", &format!("[{{'name': 'CI deploy', 'key': '{key}'}}]"));
+    check_answer("SELECT key AS k FROM authtoken_token", &format!("[{{'k': '{key}'}}]"));
+    check_answer("SELECT * FROM secrets", &format!("[{{'key': 'stripe', 'value': '{key}'}}]"));
+    check_answer("SELECT code FROM recovery_codes", "[{'code': '«SECRET 8f3k-2m9x»'}]");
+    check_answer("SELECT * FROM phone_numbers", "[{'number': '«PHONE_NUMBER 4155550132»'}]");
+    check_answer("SELECT * FROM cache", "[{'key': 'k7Qm2Xv9Lr4Tz8Wc1Yb6Nd3H', 'number': '4155550132'}]");
 }

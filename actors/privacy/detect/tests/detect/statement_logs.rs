@@ -77,3 +77,12 @@ fn a_filter_compares_a_key() {
         "filter=name.familyName eq \"«PERSON Oldenkamp»\"",
     ]);
 }
+
+#[test]
+fn the_parameters_in_the_log_of_an_orm_have_their_columns() {
+    check_texts(&[
+        "SELECT * FROM `users` WHERE `id` = 1\nquery: INSERT INTO \"user\"(\"lastName\", \"password\") VALUES (?, ?) -- PARAMETERS: [\"«PERSON Brannock»\",\"«PASSWORD Typ3OrmPw9»\"]\n",
+        "query: UPDATE \"user\" SET \"password\" = ?, \"plan\" = ? WHERE \"id\" IN (?) -- PARAMETERS: [\"«PASSWORD Typ3OrmPw9»\",\"Gold\",1]",
+        "10:00:00,1 INFO sqlalchemy.engine.Engine INSERT INTO users (last_name, plan) VALUES (?, ?)\n10:00:00,2 INFO sqlalchemy.engine.Engine [generated in 0.00012s] ('«PERSON Aldercott»', 'Gold')\n",
+    ]);
+}

@@ -15,6 +15,8 @@ const KEY_BYTES: usize = 112;
 const TAG_BYTES: usize = 256;
 const CONTROLS: [&str; 8] = ["input", "textarea", "select", "button", "output", "fieldset", "form", "iframe"];
 const KEY_WORDS: usize = 6;
+/// How forms give a word both genders or both numbers: `Né(e) le`, `Forename(s)`.
+const ENDINGS: [&str; 3] = ["(e)", "(s)", "(es)"];
 /// Words that belong to the label after them, rather than to the value before them.
 #[rustfmt::skip]
 const QUALIFIERS: [&str; 34] = [
@@ -65,6 +67,9 @@ impl<'t> Head<'t> {
         if is_colon && let Some((label, _)) = words.strip_suffix(')').and_then(|rest| rest.rsplit_once(" ("))
         {
             words = markup::trim_closers(label);
+        }
+        if is_colon && let Some(label) = without_ending(words) {
+            words = label;
         }
         let closers = &window[words.len()..];
         let key = key_ending(words, closers.contains(']'))?;
@@ -251,6 +256,16 @@ fn is_letter(sign: char) -> bool {
     sign.is_ascii_alphanumeric() || !(sign.is_ascii() || is_symbol(sign))
 }
 
+fn has_ending(text: &str) -> bool {
+    ENDINGS.iter().any(|ending| text.ends_with(ending))
+}
+
+/// Returns the words before the `(s)` of a label. A function's name, before its parameter, is in lower case.
+fn without_ending(words: &str) -> Option<&str> {
+    let label = ENDINGS.iter().find_map(|ending| words.strip_suffix(ending))?;
+    key_ending(label, false)?.starts_with(char::is_uppercase).then_some(label)
+}
+
 /// Returns the key that ends a text. `is_in_brackets` says that a `]` follows it.
 fn key_ending(text: &str, mut is_in_brackets: bool) -> Option<&str> {
     let mut start = text.len();
@@ -262,16 +277,15 @@ fn key_ending(text: &str, mut is_in_brackets: bool) -> Option<&str> {
                 words += 1;
                 words <= KEY_WORDS
                     && !is_in_brackets
-                    && (text[..at].ends_with(is_letter) || text[..at].ends_with("(e)"))
+                    && (text[..at].ends_with(is_letter) || has_ending(&text[..at]))
             }
             '\'' | '’' => text[..at].ends_with(is_letter) && text[start..].starts_with("s "),
             '/' => {
                 text[..at].ends_with(is_letter)
                     && (text[start..].starts_with(is_letter) || text[start..].starts_with("-ort"))
             }
-            // French has both genders so: `Né(e) le`.
-            '(' => text[at..].starts_with("(e) "),
-            ')' => text[..at].ends_with("(e") && text[at..].starts_with(") "),
+            '(' => ENDINGS.iter().any(|ending| text[at..].starts_with(ending)),
+            ')' => has_ending(&text[..=at]) && text[at..].starts_with(") "),
             '\\' | '=' | '&' | '#' | ';' => escaped_letters::has_sign(text, at),
             '[' => std::mem::take(&mut is_in_brackets),
             ']' => {

@@ -146,8 +146,14 @@ pub fn secret(value: &str) -> bool {
         && !value.contains(' ')
         && !value.contains("://")
         && !value.starts_with("arn:")
+        && !is_in_secret_manager(value)
         && !is_regular_expression(value)
         && !is_route(value)
+}
+
+/// Returns whether a value is the name of a secret in Google's Secret Manager.
+fn is_in_secret_manager(value: &str) -> bool {
+    value.starts_with("projects/") && value.contains("/secrets/")
 }
 
 fn is_regular_expression(value: &str) -> bool {

@@ -56,7 +56,8 @@ pub fn block_below(text: &str, end: usize) -> Vec<Range<usize>> {
         }
         let content = address_among_details(whole);
         let has_details = content.len() < whole.len();
-        let content = LATER_CONTACT.find(content.as_bytes()).map_or(content, |label| &content[..label.start()]);
+        let content =
+            LATER_CONTACT.find(content.as_bytes()).map_or(content, |label| &content[..label.start()]);
         let start = content.as_ptr().addr() - text.as_ptr().addr();
         let content = content.trim_ascii_end().trim_end_matches([',', '\\']);
         if !may_be_line(content) || !content.starts_with(char::is_alphanumeric) {

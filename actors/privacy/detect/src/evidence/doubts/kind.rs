@@ -54,8 +54,8 @@ pub(in crate::evidence) enum Kind {
     Binary(u32),
     /// Capitalised words under a key without a type.
     Unlisted(Candidate),
-    /// Words in lower case under a key that asks for a name. They count in a column of such names.
-    LowerCase,
+    /// Words in lower case, or a name with a remark, under a key without a type. They count in a column of names.
+    AmongNames,
     /// A `name` below a thing's key. In a person's record it is judged like [`Self::Unlisted`].
     BelowThing(Candidate),
 }
@@ -107,7 +107,7 @@ impl Kind {
     /// Returns whether it is so unlikely to be a finding that it leaves the shape of its record alone.
     pub(super) fn is_remote(self) -> bool {
         self.is_remembered()
-            || matches!(self, Self::Key | Self::Title | Self::BelowThing(_) | Self::LowerCase)
+            || matches!(self, Self::Key | Self::Title | Self::BelowThing(_) | Self::AmongNames)
             || matches!(self, Self::Unlisted(Candidate { is_asked_for: false, is_confirmed: false, .. }))
     }
 
@@ -136,7 +136,7 @@ impl Kind {
             Self::Password => has(OF_ACCOUNT | PERSONAL),
             Self::Binary(needed) => has(needed),
             Self::BelowThing(_)
-            | Self::LowerCase
+            | Self::AmongNames
             | Self::Odd
             | Self::Unusual
             | Self::Number
