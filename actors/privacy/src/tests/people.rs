@@ -498,7 +498,7 @@ async fn her_address_in_a_files_name_is_erased_with_her() {
 async fn her_mistyped_address_is_exported_and_erased_with_its_record() {
     for typed in ["ada(at)example.org", "ada [at] example.org", "ada @example.org", "ada.example.org"] {
         let fixture = Fixture::new().await;
-        let record = json!({ "email": typed, "dob": "1980-02-03" });
+        let record = json!({ "dob": "1980-02-03", "email": typed });
         assert_eq!(fixture.adas_values(&record.to_string()).await[1], ["1980-02-03", typed]);
         let tokens = fixture.tokenized(SESSION, &record).await;
         fixture.erase(ADA).await.unwrap();
