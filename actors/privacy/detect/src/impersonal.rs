@@ -9,7 +9,17 @@ use aesp_scan::{Basis, Hit};
 use aesp_values::{key_words::words, plausible};
 use ahash::AHashSet;
 
-const REGIONS: [&str; 6] = ["country", "state", "province", "region", "nationality", "bundesland"];
+const REGIONS: [&str; 9] = [
+    "country",
+    "state",
+    "province",
+    "region",
+    "nationality",
+    "bundesland",
+    "destination",
+    "resort",
+    "airport",
+];
 #[rustfmt::skip]
 const FIGURES: [&str; 14] =
     ["id", "order", "invoice", "sku", "total", "amount", "price", "cents", "cost", "revenue", "balance", "count", "quantity", "qty"];

@@ -69,7 +69,9 @@ fn read_block<'t>(candidate: &Candidate<'t, '_>, continues: bool) -> Option<Tabl
     if is_underlined {
         lines.next();
     }
-    let index_name = lines.peek().filter(|next| is_index_name(next.text, line.text));
+    let index_name = lines.peek().filter(|next| {
+        is_index_name(next.text, line.text) || is_index_of_pivot(next.text, line.text, candidate.vocabulary)
+    });
     let has_known_index = index_name.is_some_and(|name| {
         name.text
             .split_ascii_whitespace()
@@ -105,9 +107,9 @@ fn read_block<'t>(candidate: &Candidate<'t, '_>, continues: bool) -> Option<Tabl
     }
     let mut header = columns.header(line);
     if let (Some(name), Some(corner)) = (index_name, header.cells.first_mut())
-        && corner.text().is_empty()
+        && (corner.text().is_empty() || is_index_of_pivot(name.text, line.text, candidate.vocabulary))
     {
-        *corner = Cell::plain(name);
+        *corner = Cell::plain(name.trim());
     }
     let is_block = candidate.line.text.ends_with(CONTINUED);
     let mut body = Body { table: Table::new(header), columns, is_block, vocabulary: candidate.vocabulary };
@@ -248,6 +250,16 @@ fn is_index_name(line: &str, header: &str) -> bool {
     let name = line.trim_ascii_end();
     let indent = header.len() - header.trim_ascii_start().len();
     name.len() < indent && name.starts_with(char::is_alphabetic) && shape::is_label(name)
+}
+
+/// Returns the same where the columns' own name stands above it, as in a pivot table. pandas pads the line to the header's width.
+fn is_index_of_pivot(line: &str, header: &str, vocabulary: &dyn Vocabulary) -> bool {
+    let name = line.trim_ascii_end();
+    line.len() == header.len()
+        && line.ends_with("   ")
+        && name.starts_with(char::is_lowercase)
+        && !has_gap(name)
+        && shape::is_key(name, vocabulary)
 }
 
 /// Rejects prose, source code and tables without known keys, before anything is allocated.

@@ -99,6 +99,7 @@ pub static TRANSLATIONS: &[(&str, &str)] = &[
         Mieter|Mieterin|locataire|inquilino|huurder|Spender|Mitarbeiter|Mitarbeiterin|Teilnehmer|Teilnehmerin|Patientin|Patienten|Kindes|Mitarbeiters|employé|salarié|empleado|funcionário|dipendente|medewerker|pracownik|pracownika|çalışan|сотрудник|сотрудника|従業員|社員|\
         员工|직원|paciente|paziente|pacjent|pacjenta|hasta|пациент|пациента|患者|환자|Empfänger|destinataire|destinatario|получатель|\
         получателя|收件人|收货人|Kontakt|contacto|contato|contatto|联系人|会員|会员|회원"),
+    ("passenger", "pax|passager|passagère|voyageur|Passagier|Reisender|Reisende|pasajero|viajero|passeggero|passageiro"),
     // The other party in banks' statements.
     ("payee", "Begünstigter|Beguenstigter|Begünstigte|Zahlungspflichtiger|Zahlungspflichtige|Zahlungsempfänger|Zahlungsempfaenger|\
         Zahlungsempfängerin|Zahlungsbeteiligter|Auftraggeber|Auftraggeberin|Empfaenger|Empfängerin|Absender|Einzahler|bénéficiaire|titulaire|\

@@ -38,10 +38,11 @@ const TABLE_SUFFIXES: [&str; 14] =
 
 /// Tables of things, whose names may read as people's.
 #[rustfmt::skip]
-const THINGS: [&str; 32] = [
+const THINGS: [&str; 48] = [
     "product", "item", "track", "album", "song", "book", "movie", "film", "genre", "category", "categorie", "playlist", "plan", "role", "permission",
     "team", "project", "department", "organization", "organisation", "org", "workspace", "repository", "repositorie", "key", "token", "tag", "label",
-    "course", "feature", "country", "countrie",
+    "course", "feature", "country", "countrie", "hotel", "resort", "ship", "airline", "airport", "destination", "tour", "venue", "store", "shop",
+    "restaurant", "school", "event", "campaign", "fund", "warehouse",
 ];
 /// What an alias of the value of a pair stands for.
 const VALUE: &str = "value";

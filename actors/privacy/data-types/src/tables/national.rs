@@ -86,10 +86,14 @@ pub(super) static ROWS: &[Row] = &[
     // The second line of its machine-readable zone, which also has the date of birth. Source: ICAO 9303, part 4.
     id("PASSPORT_NUMBER", "", "").at("p<").alone(0.9, r"P<[A-Z<]{42}\s{1,4}(?<v>[A-Z\d<]{9}\d[A-Z<]{3}\d{7}[MF<][A-Z\d<]{23})(?<r>)")
         .examples(&["P<GBRTREW<<<<<<<<<<<<<<<<<<<<<<<<<<<<<<<<<<<\n«5334013727GBR8103141F2903146<<<<<<<<<<<<<<06»"]),
+    id("PASSPORT_NUMBER", "", ANY_NUMBER).check(is_long).fields("pass nr|ppt no|ppt number").examples(&["Pass-Nr.: «C4J7T29X1»"]),
+    // A passenger's document in a booking record. Source: IATA's AIRIMP, SSR DOCS.
+    id("PASSPORT_NUMBER", "", "").at("docs ").alone(0.9, r"DOCS [A-Z\d]{2} HK\d[ /]P/[A-Z]{2,3}/(?<v>[A-Z\d]{5,15})(?<r>/)")
+        .examples(&["SSR DOCS BA HK1 P/GBR/«533812907»/GBR/02NOV74/F/20JAN29/TREW/ANN"]),
     id("NATIONAL_ID", "a national identity number", ANY_NUMBER).check(is_long).context("national id|national identity|identity card|government id|citizen id|personalausweis")
         .fields("national id|natl id|national identity|identity card|government id|citizen id|personalausweis|id card|residence permit|nik|taj szám")
         .weak_fields("id number|id no|id num|id nr|identity number|identity no|identification number|identification no|personal number|\
-            personal id number|document number|document no|rg|personal code|cnp|cpr|egn|oib|jmbg|emso|amka|tckn|isikukood|\
+            personal id number|document number|document no|doc number|doc no|travel document|travel doc|rg|personal code|cnp|cpr|egn|oib|jmbg|emso|amka|tckn|isikukood|\
             kennitala|asmens kodas|personas kods|rut|cuil|cuit|cnic|nric|hkid|emirates id|iqama")
         .examples(&["national_id: «AB-1234567»", "id: AB-1234567"]),
     // Germany's number of social insurance has a letter among its groups.

@@ -79,6 +79,9 @@ pub(super) static ROWS: &[Row] = &[
     // A passport's machine-readable zone. Source: ICAO 9303, part 4.
     PERSON.at("p<").alone(0.9, r"P<[A-Z<]{3}(?<v>[A-Z]+(?:<[A-Z]+)*<<[A-Z]+(?:<[A-Z]+)*)(?<r>)").check(|name| name.len() > "A<<B".len())
         .examples(&["P<GBR«TREW<<ANN<MARIE»<<<<<<<<<<<<<<<<<<<<<<<<"]),
+    // A passenger's document in a booking record.
+    PERSON.at("docs ").alone(0.9, r"DOCS [A-Z\d]{2} HK\d[ /](?:[A-Z\d]{0,15}/){7}(?<v>[A-Z][A-Z -]{1,40}/[A-Z][A-Z -]{0,39}[A-Z])(?<r>)")
+        .examples(&["SSR DOCS BA HK1 P/GBR/533812907/GBR/02NOV74/F/20JAN29/«TREW/ANN»/P1"]),
     PERSON.at("1 name ").alone(0.9, r"1 NAME (?<v>[^/\r\n\\]{0,64}/[^/\r\n\\]{1,64}/)(?<r>)").examples(&["0 @I1@ INDI\n1 NAME «Ann /Trew/»\n"]),
     // The distinguished name of an entry among a directory's people.
     PERSON.at("cn=").check(ldif::names_person)
@@ -130,6 +133,8 @@ pub(super) static ROWS: &[Row] = &[
     BIRTH.shape(WRITTEN_DATE).check(|value| !captions::is_input_mask(value))
         .context("born|dob|d.o.b|date of birth|birth date|birthdate|birthday|geboren|geb|geburtsdatum|date de naissance|fecha de nacimiento")
         .examples(&["Ihr Sohn, geb. am «14.03.2019», gilt", "Ihr Geburtsdatum ist der «02.01.1981».", "born on «10 December 1815», died 1852-11-27", "Her birthday is «March 3rd, 1990»", "paid on 1990-04-05"]),
+    BIRTH.at("docs ").alone(0.9, r"DOCS [A-Z\d]{2} HK\d[ /](?:[A-Z\d]{0,15}/){4}(?<v>\d\d[A-Z]{3}\d\d(?:\d\d)?)(?<r>/)")
+        .examples(&["SSR DOCS BA HK1 P/GBR/533812907/GBR/«02NOV74»/F/20JAN29/TREW/ANN"]),
     BIRTH.at("1 birt").alone(0.9, r"1 BIRT\s{1,8}2 DATE (?<v>\d\d? [A-Z]{3} \d{4})(?<r>)").examples(&["1 BIRT\n2 DATE «14 MAR 1981»\n"]),
     // The readers of settings and logs take a call for code.
     BIRTH.shape(r"\b(?:19|20)\d\d, ?(?:1[0-2]|0?\d), ?[0-3]?\d").context("dob|birthdate|birthday|birth_date|date_of_birth|dateofbirth")

@@ -93,7 +93,7 @@ impl<'d> Evidence<'d> {
         }
         let has = |word| unlisted::has_word(Self::key_text(&self.labels, scope, leaf), word);
         let is_any_document =
-            ["document", "member", "subscriber", "policy"].into_iter().any(has) && !has("insurance");
+            ["doc", "member", "subscriber", "policy"].into_iter().any(has) && !has("insurance");
         let needs = match rule.row.name {
             _ if is_any_document && !has_form_of_health_plan(leaf.text) => Needs::BirthDate,
             "US_BANK_NUMBER" => Needs::Payee,

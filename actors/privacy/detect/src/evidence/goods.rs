@@ -6,7 +6,7 @@ use ahash::{AHashMap, AHashSet};
 
 use super::{
     names::HASHER,
-    scope::{BORN, NAMES_PERSON, PERSONAL, THING},
+    scope::{BORN, NAMES_PERSON, OF_PLACE, PERSONAL, THING},
     unlisted::has_word,
 };
 
@@ -70,14 +70,15 @@ pub(super) fn names_supplier(key: &str) -> bool {
     ["supplier", "vendor", "manufacturer", "support"].iter().any(|word| has_word(key, word))
 }
 
-/// Returns whether a record's `name` is a thing's beside its author, or a firm's beside an address at its own domain.
+/// Returns whether a record's `name` is a thing's beside its author, or a firm's beside an address at its own domain or a member such as `stars`.
 pub(super) fn is_nobody(name: &str, shows: u32, address: &str) -> bool {
     let is_thing = shows & (THING | NAMES_PERSON | PERSONAL) == THING | NAMES_PERSON;
     let is_firm =
         || shows & (PERSONAL | BORN) == PERSONAL && owns_domain(name, address) && places::names_place(name);
     let is_service =
         || shows & (NAMES_PERSON | PERSONAL) == NAMES_PERSON && everyday::has_business_word(name);
-    (is_thing || is_service() || is_firm()) && !given_names::has_given_name(name)
+    let is_place = || shows & (OF_PLACE | BORN) == OF_PLACE && places::names_place(name);
+    (is_thing || is_service() || is_firm() || is_place()) && !given_names::has_given_name(name)
 }
 
 /// Returns whether a name's first word begins an address's domain, and isn't in its local part.

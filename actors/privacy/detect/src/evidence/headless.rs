@@ -7,7 +7,7 @@ mod addresses;
 mod details;
 mod odd_numbers;
 
-use std::ops::Range;
+use std::{ops::Range, sync::LazyLock};
 
 use aesp_decode::words::{run_end, run_start};
 use aesp_records::{Event, HeadlessTable, table_around};
@@ -19,6 +19,7 @@ use aesp_values::{
     names, passwords, plausible, things,
 };
 use ahash::AHashSet;
+use memchr::memmem::Finder;
 
 use super::{certainty::WELL_FORMED, unlisted};
 
@@ -53,6 +54,7 @@ pub(super) fn personal_cells<'d>(text: &str, events: &[Event<'_>], identifiers: 
     let mut anchors: Vec<_> = identifiers.iter().map(|hit| hit.start..hit.end).collect();
     if identifiers.iter().all(|hit| hit.confidence < WELL_FORMED) {
         anchors.extend(telling_cells(text));
+        anchors.extend(aligned_birth_dates(text));
         anchors.sort_by_key(|anchor| anchor.start);
     }
     // An anchor may have a value's quotes and brackets too.
@@ -120,6 +122,18 @@ fn telling_cells(text: &str) -> Vec<Range<usize>> {
         memchr::memchr3_iter(b',', b';', b'\t', bytes).filter(|at| is_tight(at) || parts_strings(at));
     let bars = memchr::memchr_iter(b'|', bytes);
     delimiters.chain(bars).filter_map(|at| name_before(at).or_else(|| password_after(at))).collect()
+}
+
+/// Returns the dates of the last century that follow a common given name and a gap, as in the rows of a printed frame.
+fn aligned_birth_dates(text: &str) -> impl Iterator<Item = Range<usize>> {
+    static CENTURY: LazyLock<Finder<'static>> = LazyLock::new(|| Finder::new("  19"));
+    let follows_name = |gap: &usize| {
+        let before = &text[text.ceil_char_boundary(gap.saturating_sub(MAX_NAME_BYTES))..*gap];
+        before.ends_with(char::is_alphabetic) && before.split_ascii_whitespace().rev().take(2).any(is_given)
+    };
+    let gaps = CENTURY.find_iter(text.as_bytes()).filter(follows_name);
+    let dates = gaps.map(|gap| gap + "  ".len()..gap + "  1981-01-02".len());
+    dates.filter(|date| text.get(date.clone()).is_some_and(plausible::is_date))
 }
 
 fn is_given(value: &str) -> bool {

@@ -96,6 +96,7 @@ mod tenants;
 mod texts_in_cells;
 mod titled_lists;
 mod transcripts;
+mod travel;
 mod typeset;
 mod unkeyed;
 mod unlisted;
