@@ -168,10 +168,10 @@ pub fn names_party(key: &str) -> bool {
     key.len() <= MAX_KEY_BYTES && last_noun(key).is_some_and(key_nouns::is_party)
 }
 
-/// A party's name needs a common given name, and that under a role of people no common word. `Mr John Patel` needs only a key with `name`.
+/// A party's name needs a common given name, and that under a role of people no common word. `Mr J Patel` needs only a key with `name`.
 fn is_evident(key: &str, value: &str) -> bool {
     if !names_party(key) {
-        return says_name(key) && names::after_salutation(value).is_some_and(is_common_full_name);
+        return says_name(key) && is_formal_name(value);
     }
     let is_uncommon = || !value.split(' ').any(everyday::is_common_word);
     let is_name = plausible::full_name(value) || couples::names_people(value);
@@ -179,6 +179,17 @@ fn is_evident(key: &str, value: &str) -> bool {
     is_name
         && !value.split(' ').any(everyday::is_stand_in)
         && (has_given_name(value) || names::is_household(value) || (is_of_people() && is_uncommon()))
+}
+
+/// Returns whether a full name begins with a title or an initial, as a bank prints it.
+fn is_formal_name(value: &str) -> bool {
+    let Some((first, rest)) = value.split_once(' ') else { return false };
+    let surname = rest.rsplit(' ').next().unwrap_or(rest);
+    let is_initial = first.trim_end_matches('.').len() == 1 && surname.contains(char::is_lowercase);
+    let is_titled = names::is_salutation(first) && rest.contains(' ') && !first.eq_ignore_ascii_case("ms");
+    (is_initial || is_titled || names::after_salutation(value).is_some_and(is_common_full_name))
+        && plausible::full_name(value)
+        && (is_titled || !everyday::is_common_word(surname))
 }
 
 /// Returns whether a cell among people's names begins with one, whatever follows: `Tom Green + 2 others`, `李伟`.

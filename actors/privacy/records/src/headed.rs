@@ -93,7 +93,9 @@ fn label_in<'t>(line: &'t str, below: &str) -> Option<&'t str> {
         return None;
     }
     let label = match line.trim_ascii_end().as_bytes() {
-        [b'#', b'#', ..] | [b'*', b'*', .., b'*', b'*'] => line.trim_matches(['#', '*', ':', ' ', '\r']),
+        [b'#', b'#', ..] | [b'*', b'*' | b'A'..=b'Z', .., b'*'] => {
+            line.trim_matches(['#', '*', ':', ' ', '\r'])
+        }
         [b'A'..=b'Z', .., b':'] if below.trim_start_matches(' ').starts_with(['\r', '\n']) => {
             line.trim_end_matches([':', ' ', '\r'])
         }

@@ -83,9 +83,16 @@ pub(super) fn has_balanced_brackets(text: &str) -> bool {
 pub(super) fn is_label(text: &str) -> bool {
     let is_foreign = |byte| matches!(byte, b'{' | b'}' | b'=' | b'<' | b'>' | b'"' | b'`' | b'@' | b':');
     (1..=MAX_HEADING_BYTES).contains(&text.len())
-        && (!text.trim_end_matches(':').bytes().any(is_foreign) || is_cast(text))
+        && (!text.trim_end_matches(':').bytes().any(is_foreign)
+            || is_cast(text)
+            || is_part_of_mail_header(text))
         && !text.ends_with([';', ','])
         && has_balanced_brackets(text)
+}
+
+/// Returns whether a text is a heading in Outlook's export of mail: `From: (Name)`.
+fn is_part_of_mail_header(text: &str) -> bool {
+    matches!(text.split_once(": "), Some(("From" | "To" | "CC" | "BCC", "(Name)" | "(Address)" | "(Type)")))
 }
 
 /// Returns whether a text can be a heading where nothing but spaces and commas marks the table.

@@ -175,8 +175,16 @@ pub fn is_keyword_name(value: &str) -> bool {
 /// Returns whether a value is one capitalised word, under a key whose values are seldom logins or teams, as an `owner`'s are.
 pub fn is_surname_under(key: &str, value: &str) -> bool {
     const KEYS: [&str; 7] = ["customer", "patient", "employee", "guest", "student", "passenger", "applicant"];
-    const RELATIVES: [&str; 6] =
-        ["spouse", "mother", "father", "guardian", "emergency_contact", "emergency contact"];
+    const RELATIVES: [&str; 8] = [
+        "spouse",
+        "mother",
+        "father",
+        "guardian",
+        "emergency_contact",
+        "emergency contact",
+        "volunteer",
+        "donor",
+    ];
     let may_be_given = || given_names::has_given_name(value) || !everyday::is_common_word(value);
     (is_among(&KEYS, key) || (is_among(&RELATIVES, key) && may_be_given()))
         && plausible::present(value)

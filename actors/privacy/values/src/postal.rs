@@ -237,7 +237,8 @@ pub fn leading_address(text: &str) -> Vec<Range<usize>> {
         Some(*end)
     });
     let cuts = ends.map(|end| line[..end].trim_end_matches([' ', ',', '.', ')', '\'']));
-    let addresses: Vec<_> = cuts.filter(|cut| is_address(cut)).collect();
+    let addresses: Vec<_> =
+        cuts.filter(|cut| is_address(cut) || (ends_with_distinct_postcode(cut) && has_house(cut))).collect();
     let has_town = |address: &&&str| {
         // A house's number of four digits would read as a postcode.
         let rest = address.trim_start_matches(|sign: char| sign.is_ascii_digit());

@@ -5,7 +5,7 @@ use std::{
     path::{Path, PathBuf},
 };
 
-use aesp_privacy::MAX_CONSENTS;
+use aesp_privacy::{MAX_CONSENTS, identifier_warning};
 use aesp_proto::{
     Clock, SystemClock,
     v1::{self, LegalBasis},
@@ -16,6 +16,7 @@ use crate::{context::Context, failure::Failure, file, progress, render::to_json,
 
 const SHOWN: &[&str] =
     &["purpose", "valid", "legal_basis", "source", "granted_at_ms", "expires_at_ms", "withdrawn_at_ms"];
+const NEVER_GIVEN: &str = "The withdrawal is recorded, but no consent was recorded for this subject and purpose. If one should have ended, check the spelling of both.";
 const COLUMNS: [&str; 7] =
     ["subject", "purpose", "legal_basis", "source", "granted_at", "expires_at", "withdrawn_at"];
 
@@ -101,13 +102,18 @@ impl Consent {
         let answer = match self {
             Self::Give(give) => give.run(ctx).await?,
             Self::Withdraw { subject, purpose } => {
-                privacy
-                    .withdraw_consent(v1::WithdrawConsentRequest {
-                        tenant_id,
-                        subject,
-                        purpose: purpose.unwrap_or_default(),
-                    })
-                    .await?
+                let purpose = purpose.unwrap_or_default();
+                let request = v1::WithdrawConsentRequest {
+                    tenant_id,
+                    subject: subject.clone(),
+                    purpose: purpose.clone(),
+                };
+                let answer = privacy.withdraw_consent(request).await?;
+                if was_never_given(answer.get_ref(), &purpose) {
+                    ctx.warnings.show(NEVER_GIVEN);
+                    identifier_warning(&subject).iter().for_each(|warning| ctx.warnings.show(warning));
+                }
+                answer
             }
             Self::Show { subject } => {
                 privacy.get_consents(v1::GetConsentsRequest { tenant_id, subject }).await?
@@ -116,6 +122,12 @@ impl Consent {
         };
         ctx.show_list("Consents", answer, "consents", SHOWN)
     }
+}
+
+/// Returns whether a purpose's record has only its withdrawal.
+fn was_never_given(answer: &v1::Consents, purpose: &str) -> bool {
+    let purpose = purpose.trim().to_lowercase();
+    answer.consents.iter().any(|consent| consent.purpose == purpose && consent.granted_at_ms == 0)
 }
 
 async fn import(ctx: &Context, path: &Path) -> Result<(), Failure> {
@@ -172,7 +184,7 @@ fn read(text: &str) -> Result<Vec<v1::Consent>, String> {
         _ => (0, text),
     };
     let heading = text.lines().find(|line| !line.trim().is_empty()).unwrap_or_default();
-    let delimiter = [b';', b'\t'].into_iter().find(|one| heading.as_bytes().contains(one)).unwrap_or(b',');
+    let delimiter = b";\t".iter().copied().find(|one| heading.as_bytes().contains(one)).unwrap_or(b',');
     let mut reader = csv::ReaderBuilder::new()
         .delimiter(delimiter)
         .trim(csv::Trim::All)

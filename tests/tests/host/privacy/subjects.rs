@@ -295,7 +295,12 @@ async fn a_pasted_identifier_names_the_same_subject_as_a_typed_one() {
 
     officer.run("privacy consent give --subject +442079460933 --purpose marketing").await;
     call(&session, "sms", offer(pasted)).await.unwrap();
-    officer.run(&format!("privacy consent withdraw --subject {pasted}")).await;
+    for (purpose, is_mistyped) in [("marketting", true), ("marketing", false)] {
+        let line = format!("privacy consent withdraw --subject {pasted} --purpose {purpose}");
+        let output = officer.command(&line).output().await.unwrap();
+        assert!(output.status.success());
+        assert_eq!(String::from_utf8_lossy(&output.stderr).contains("no consent was recorded"), is_mistyped);
+    }
     refused(call(&session, "sms", offer("+44 20 7946 0933")).await, &[ErrorCode::ComplianceViolation]);
 
     officer.run(&format!("audit hold place --subject {pasted} --reason case")).await;

@@ -42,10 +42,10 @@ pub(super) static ROWS: &[Row] = &[
         .examples(&["«+44 (0)20 7946 0958»", "«+14155550132»", "«+1 415 555 0132» 24 hours", "«0049 30 901820»", "+0200", "+999 1234 5678", "+48.856613"]),
     PHONE.alone(0.6, r"(?:1[ .-])?(?:\(\d{3}\) ?\d{3}[ .-]?\d{4}|\d{3}-\d{3}-\d{4}|[2-9]\d\d [2-9]\d\d \d{4}|\d{3}\.\d{3}\.\d{4})(?: ?(?:x|ext\.? ?)\d{1,6})?").check(plausible::phone)
         .examples(&["«(415) 555-0132»", "«415.555.0132 ext. 12»", "000-000-0000", "415-555-0132-77"]),
-    PHONE.alone(0.45, r"\(\d{2,5}\) ?-?\d{2,5}(?:[ -]\d{2,4}){1,3}|0[1-9]\d{0,3}(?:[ -]\d{2,8}){1,4}|0[1-9](?:\.\d\d){4}").check(plausible::national_phone)
-        .examples(&["«020 7946 0958»", "«06 39 98 12 34»", "«(02) 5550 1234»", "01-02-2024 10", "02134-1234", "(2019) 12-34"]),
+    PHONE.alone(0.45, r"\(\d{2,5}\) ?-?\d{2,5}(?:[ -]\d{2,4}){1,3}|\(0\d{3,4}\) ?\d{5,7}|0[1-9]\d{0,3}(?:[ -]\d{2,8}){1,4}|0[1-9](?:\.\d\d){4}").check(plausible::national_phone)
+        .examples(&["«020 7946 0958»", "«06 39 98 12 34»", "«(02) 5550 1234»", "«(01872) 496012»", "01-02-2024 10", "02134-1234", "(2019) 12-34"]),
     PHONE.shape(r"\+?(?:\(\+?\d{1,5}\)[ .-]?)?\d{1,15}(?:[ ./-]?\(\d{1,5}\) ?\d{1,10})?(?:[ ./-]\d{1,10}){0,6}(?: ?(?:x|ext\.? ?)\d{1,6})?").check(plausible::phone)
-        .context("phone|phones|telephone|tel|mobile|cell|cellphone|fax|call me|call us|call him|call her|call them|call on|call at|calling|dial|text me|reach me|\
+        .context("phone|phones|telephone|tel|mobile|cell|cellphone|fax|call me|call us|call him|call her|call them|call on|call at|calling|dial|text me|reach me|reach you|\
             my number|emergency contact|next of kin|sms|whatsapp|hotline|landline|voicemail|telefon|teléfono|téléphone|telefone|telefono|\
             mob|mobil|handy|telefax|durchwahl|rufnummer|tél|móvil|celular|cellulare|telefoon|mobiel")
         .fields("iphone|mobile|cell|tel|fax|pager|landline|msisdn|whatsapp|contact number|contact no|name and number|caller id|callback number|telno|telnr|mobileno|\
@@ -57,6 +57,8 @@ pub(super) static ROWS: &[Row] = &[
     PHONE.shape(r"[2-9]\d{9}|0[1-9]\d{8,9}").check(plausible::phone).context("call|ring|contact").examples(&["Please call «4155550132».", "call 1705314600"]),
     PHONE.shape(r"^[+(]*\d[\d ()./-]{2,24}\d(?: ?(?:x|ext\.? ?)\d{1,6})?").fields("phone|telephone|cellphone|mobilephone|phoneno|hphone|wphone|cphone|mphone|bphone|mobno|mobileno|telno|cellno")
         .examples(&["home_phone: «62889»", "phone: 12"]),
+    // A signature's labels.
+    PHONE.at("m: 0|t: 0").alone(0.6, r"[MT]: (?<v>0[1-9]\d{9})(?<r>[^\d]|$)").examples(&["M: «07700900127»\nT: «01872496012»", "T: 0170531460012"]),
     // WhatsApp repeats a card's number in a parameter.
     PHONE.at("wa.me/").alone(0.8, r"wa\.me/(?<v>\d{8,15})(?<r>)").examples(&["https://wa.me/«447700900123»"]),
     PHONE.at("waid=").alone(0.8, r"waid=(?<v>\d{8,15})(?<r>)").examples(&["TEL;waid=«491715559876»"]),
@@ -65,7 +67,7 @@ pub(super) static ROWS: &[Row] = &[
         .examples(&["caller: «07700900444»", "callee: main"]),
     // Alone it also measures acidity.
     PHONE.check(|value| plausible::phone(value) && !value.contains(char::is_alphabetic)).fields("ph").weak_fields("phn").examples(&["Ph: «4155550132»", "ph: 7.4"]),
-    PERSON.check(couples::name_or_couple).weak_fields("name|display name|fore|sur|first|last|middle|given|family|cn|common name|fname|fn|ln|nickname|known as|aka|former name|previous name|second name|card name")
+    PERSON.check(couples::name_or_couple).weak_fields("name|display name|fore|sur|first|last|middle|given|family|cn|common name|fname|fn|ln|nickname|known as|aka|former name|previous name|second name|card name|from name|to name|bcc name")
         .fields("first name|last name|middle name|given name|christian name|family name|surname|forename|maiden name|legal name|real name|preferred name|\
             lname|mname|pt name|name first|name last|name middle|last name prev|name on card|additional name|ename|cust fnm|cust lnm|emp fnm|emp lnm|first nm|first nme|frst nm|fst nm|gvn nm|last nm|last nme|lst nm|middle nm|mid nm|nachn|file as|gecos|ship name|credit card name|cc name|unstructured name")
         .examples(&["firstName: «Ada»", "customer_name='«Ada de Byron»'", "Name: «Ada Byron»\nBorn: 1815", "file_name: Report", "first_name: None"]),
@@ -95,13 +97,16 @@ pub(super) static ROWS: &[Row] = &[
     // Programs also keep a file's name, a serial number or a driver's under these.
     PERSON.check(plausible::capitalised_name).fields("fname|sn|nickname|maiden|driver name|profile name")
         .examples(&["MAIDEN: «Byron»", "sn: «Byron»", "sn: ABCDEF", "fname='notes'", "fname='Notes.txt'", "driver_name: sqlite"]),
+    // It more often has a title.
+    PERSON.check(|name| couples::name_or_couple(name) && given_names::has_given_name(name)).weak_fields("salutation")
+        .examples(&["phone: 555 0132\nsalutation: «John and Mary»\n", "phone: 555 0132\nsalutation: Mrs\n"]),
     // Also Portuguese, and a unit.
     PERSON.check(plausible::full_name).weak_fields("pt").examples(&["phone: 555 0132\nPt: «GORMLEY, UBBO»\n", "pt: Bom Dia"]),
     // Firms have partners too.
     PERSON.check(|name| plausible::full_name(name) && !places::names_place(name)).weak_fields("partner")
         .examples(&["phone: 555 0132\npartner: «Wystan Kell»\n", "phone: 555 0132\npartner: Northwind Traders\n"]),
     PERSON.check(couples::full_name_or_couple).fields(PERSONS).examples(&["Patient: «Ada Byron» came in", "To: «Ada Byron» <ada@example.org>", "author: ada", "owner: Example Corp"]),
-    LOCATION.check(plausible::place).weak_fields("city|city nm|cty|cty nm|town|town nm|locality|suburb|village|hamlet|line1|line2|line3|line|house number|house no|house number or name|house name or number|apartment|apt suite")
+    LOCATION.check(plausible::place).weak_fields("city|city nm|cty|cty nm|town|town nm|locality|suburb|village|hamlet|line1|line2|line3|line|house number|house no|house number or name|house name or number|house name|add1|add2|add3|add4|apartment|apt suite")
         .fields("street|street address|street name|address line|address line one|address line two|address line three|addr line|add line1|add line2|add line3|address ln|addr ln|adr line|adr ln|address1|address2|address3|addr1|addr2|addr3|po box|post office box|\
             home city|work city|business city|office city|other city|postal city|admin area2|ship city|post to city|recv city|po city|bill city|cust city|place of birth|city of birth|town of birth|birthplace|birth location|city state zip|city state zip code|city st zip|stras|address full|extended address")
         .examples(&["street: «12 St. John Road, Flat 3»", "city: Paris"]),
@@ -115,6 +120,9 @@ pub(super) static ROWS: &[Row] = &[
     LOCATION.at("ship to |ship it to |send it to |deliver to |deliver it to |live at |lives at |living at |resides at |residing at |resident at |moved to |address is |address to |wohnhaft in |wohnhaft: |wohnt in ").parts(postal::leading_address)
         .examples(&["Ship to «12 Fore Street, Truro, TR1 2AB» by Friday.", "I live at «9 Ash Road». Thanks", "He resides at «12 Fore Street».", "wohnhaft in «Lindenstraße 5, 10115 Berlin».", "moved to 12 Other Files"]),
     LOCATION.check(plausible::postcode).fields("zip|zip code|zip cd|zip postal|postal code|postal cd|postcode|postcode code|postal zone|p code|eircode|pstlz").examples(&["zip=«78750»", "zip: true"]),
+    LOCATION.at("postcode is ").alone(0.8, r"(?i:postcode is) (?<v>[A-Z]{1,2}\d[A-Z\d]? ?\d[A-Z]{2})(?<r>)").examples(&["My postcode is «TR1 2AB».", "The postcode is wrong."]),
+    // Pupils belong to houses too.
+    LOCATION.check(|value| value.contains(' ') || plausible::has_digit(value)).weak_fields("house").examples(&["phone: 555 0132\nhouse: «Rose Cottage»\n"]),
     // A form's label may list more: `City, State, Zip`.
     LOCATION.check(postal::is_town_with_postcode).fields("zip|zip code").examples(&["City, State, Zip: «Dayton, OH 45402»", "zip: Not Known"]),
     // A program has routes too, and an atlas roads.
@@ -178,7 +186,7 @@ pub(super) static ROWS: &[Row] = &[
             counterparty account|beneficiary account|payee account")
         .weak_fields("acct|a c|konto|kto|compte|cuenta|conta|conto|rekening").examples(&["bank account «000123456789»", "account 123456789"]),
     // A British account after its sort code.
-    row("US_BANK_NUMBER", "", IDENTIFIER).shape(r"\d\d-\d\d-\d\d[ ,/]{1,3}\d{8}").context("bank|account|sort code").fields("bank details|bank detail|account details")
+    row("US_BANK_NUMBER", "", IDENTIFIER).shape(r"\d\d-\d\d-\d\d[ ,/]{1,3}\d{8}").context("bank|account|sort code|pay|paid|transfer").fields("bank details|bank detail|account details")
         .examples(&["Bank: «20-00-00 12345678»", "Sort code / account: «20-00-00 / 12345678»", "built 27-01-02 12345678"]),
     row("US_BANK_NUMBER", "", IDENTIFIER).at("sort code")
         .alone(0.9, r"(?i:sort code)[:\s]{1,3}\d\d[- ]?\d\d[- ]?\d\d[,;.\s]{1,4}(?i:account|acc|a/c)[.:#\s]{1,3}(?<v>\d{8})(?<r>)\b")

@@ -8,7 +8,7 @@ use aesp_data_types::{
     rule::is_among,
 };
 use aesp_decode::json::Leaf;
-use aesp_records::Form;
+use aesp_records::{Escapes, Form};
 use aesp_scan::{Basis, Hit, rule_names};
 use aesp_values::{key_words::words, names, plausible, postal};
 
@@ -195,8 +195,16 @@ impl<'d> Evidence<'d> {
 
     /// Adds the rest of an address whose beginning, often a name, follows a label.
     pub(super) fn address_block(&mut self, key: Key<'d>, value: &Leaf<'_>) {
-        let text = value.string().text;
-        let span = value.in_string(0..value.text.len());
+        // A cell or a Python string has its lines only without its escapes.
+        let is_cell =
+            |outer: &&Leaf<'_>| outer.written.is_some_and(|written| written.escapes != Escapes::None);
+        let outer = value.within.filter(is_cell).unwrap_or(value.string());
+        let text = outer.text;
+        let span = if outer.written.is_some() {
+            Leaf { within: Some(&Leaf::plain(text)), ..*value }.in_string(0..value.text.len())
+        } else {
+            value.in_string(0..value.text.len())
+        };
         let names_addressee = key.role == Role::Person
             || key.rules.iter().any(|rule| matches!(rule.row.name, "LOCATION" | "PERSON"));
         let before = &text[..span.start];
@@ -220,7 +228,8 @@ impl<'d> Evidence<'d> {
             let written = &text[line.clone()];
             let mut hit = Hit::new(line.start, line.end, &builtin.location, CONFIDENCE, Basis::Surroundings);
             hit.is_certain = plausible::has_digit(written) && written.contains(' ');
-            self.keep(self.leaves, hit.by(rule_names::KEY), written);
+            let hit = self.placed(outer, hit.by(rule_names::KEY));
+            self.keep(self.leaves, hit, written);
             self.marks += 1;
         }
     }

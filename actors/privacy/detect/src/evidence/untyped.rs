@@ -65,7 +65,9 @@ impl<'d> Evidence<'d> {
         candidate.is_asked_for &= leaf.form() != Form::Literal;
         candidate.is_of_person &= leaf.form() != Form::Literal;
         // Any word of a sentence may stand before a colon.
-        if leaf.form() == Form::Prose && !candidate.is_asked_for && !candidate.is_confirmed {
+        if leaf.form() == Form::Prose
+            && !(candidate.is_asked_for || candidate.is_confirmed || candidate.is_of_person)
+        {
             return false;
         }
         if candidate.is_of_person {

@@ -11,6 +11,8 @@ use crate::{given_names, margins, named_lines::is_closing, names, patterns::asci
 const MAX_BLOCK_LINES: usize = 6;
 /// How many lines with a phone number or a mail address may stand above an address.
 const MAX_CONTACT_LINES: usize = 4;
+/// A form asks for these below the other lines of an address.
+const POSTCODE_LABELS: [&str; 5] = ["postcode", "post code", "postal code", "zip", "zip code"];
 const MAX_NAME_BYTES: usize = 48;
 /// The least that stands between two columns of a page.
 const GUTTER: &str = "    ";
@@ -41,11 +43,14 @@ pub fn block_below(text: &str, end: usize) -> Vec<Range<usize>> {
     }
     let before = &text[text.ceil_char_boundary(end.saturating_sub(MAX_BYTES))..end];
     let is_diff = before.rsplit_once('\n').is_some_and(|(_, own)| own.starts_with(['+', '-', ' ']));
+    let is_labelled =
+        before.rsplit('\n').next().is_some_and(|own| own.to_ascii_lowercase().contains("address"));
     let mut block = Vec::new();
     let mut confirmed = 0;
     let mut contacts = 0;
     for line in lines {
         let (line, after_element) = line.split_once("</").unwrap_or((line, ""));
+        let (line, ends_cell) = before_end_of_cell(line);
         let whole = margins::content(line, is_diff);
         let whole = if has_next_column { first_column(whole) } else { whole };
         if confirmed == 0 && contacts < MAX_CONTACT_LINES && after_element.is_empty() && is_contact(whole) {
@@ -60,6 +65,10 @@ pub fn block_below(text: &str, end: usize) -> Vec<Range<usize>> {
             LATER_CONTACT.find(content.as_bytes()).map_or(content, |label| &content[..label.start()]);
         let start = content.as_ptr().addr() - text.as_ptr().addr();
         let content = content.trim_ascii_end().trim_end_matches([',', '\\']);
+        if content.split_once(':').is_some_and(|(label, _)| is_among(&POSTCODE_LABELS, label)) && is_labelled
+        {
+            confirmed = block.len();
+        }
         if !may_be_line(content) || !content.starts_with(char::is_alphanumeric) {
             break;
         }
@@ -67,12 +76,22 @@ pub fn block_below(text: &str, end: usize) -> Vec<Range<usize>> {
         if is_address(content) || has_street_and_town(content) || TOWN.is_match(content.as_bytes()) {
             confirmed = block.len();
         }
-        if !after_element.is_empty() || has_details || block.len() == MAX_BLOCK_LINES {
+        if !after_element.is_empty() || ends_cell || has_details || block.len() == MAX_BLOCK_LINES {
             break;
         }
     }
     block.truncate(confirmed);
     block
+}
+
+/// Returns a line without the quote that ends a cell of CSV and the cells after it, and whether it had one.
+fn before_end_of_cell(line: &str) -> (&str, bool) {
+    match line.split_once('"') {
+        Some((own, rest)) if rest.trim_ascii().is_empty() || rest.starts_with([',', ';', '\t']) => {
+            (own, true)
+        }
+        _ => (line, false),
+    }
 }
 
 /// Returns a line without what is printed beside it, as the totals beside a payslip's address.
@@ -218,7 +237,8 @@ fn is_addressed(name: &str, lines: &[&str], below: &str) -> bool {
     let has_town = has_both || lines.iter().any(|line| TOWN.is_match(line.as_bytes()));
     let is_person =
         has_title || given_names::has_given_name(name) || (has_street && has_personal_label(below));
-    let is_address = (has_street && (has_town || is_person)) || (has_town && is_person && lines.len() > 1);
+    let has_parts = lines.len() > 1 || lines.iter().any(|line| line.matches(',').count() > 1);
+    let is_address = (has_street && (has_town || is_person)) || (has_town && is_person && has_parts);
     is_address && (has_title || !places::names_place(name))
 }
 
