@@ -12,7 +12,7 @@ jobs:
     runs-on: ubuntu-24.04
     timeout-minutes: 180
     # The packages link against Debian 12's libraries.
-    container: rust:1.95-bookworm
+    container: rust:1.100-bookworm
     env:
       CARGO_TARGET_DIR: target
     steps:

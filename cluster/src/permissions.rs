@@ -39,7 +39,6 @@ pub(crate) async fn reached(
 
 impl Cluster {
     /// Answers another node about [`Topic::Changes`]: when its change holds here.
-    #[must_use]
     pub fn asked(
         &self,
         from: Incarnation,

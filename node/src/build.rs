@@ -85,7 +85,6 @@ impl Server for Build {
 }
 
 /// Runs the command that the process was started with.
-#[must_use]
 pub fn main(build: Build) -> ExitCode {
     aesp_node_cli::main(Box::new(build))
 }

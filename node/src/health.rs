@@ -1,6 +1,6 @@
 //! Reports the health of the node's components.
 
-use std::{convert::Infallible, pin::pin, sync::Arc, time::Duration};
+use std::{pin::pin, sync::Arc, time::Duration};
 
 use aesp_node_api::services::{Components, NodeHandles};
 use aesp_node_ops::keys::Watch;
@@ -101,7 +101,7 @@ fn poll_store(jobs: &Jobs, store: Store) -> Arc<ArcSwapOption<String>> {
                 }
             };
             trouble.store(seen.map(Arc::new));
-            Ok::<_, Infallible>(())
+            Ok::<_, !>(())
         },
     );
     trouble

@@ -2,7 +2,6 @@
 
 use std::{
     collections::BTreeSet,
-    convert::Infallible,
     sync::{Arc, Mutex, MutexGuard, PoisonError},
     time::Duration,
 };
@@ -52,7 +51,7 @@ impl SecretsHealth {
             for (key, reference) in references {
                 health.read(key, reference).await;
             }
-            Ok::<_, Infallible>(())
+            Ok::<_, !>(())
         });
     }
 

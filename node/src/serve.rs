@@ -1,4 +1,4 @@
-use std::{convert::Infallible, net::SocketAddr, sync::Arc, time::Duration};
+use std::{net::SocketAddr, sync::Arc, time::Duration};
 
 use aesp_node_cli::Addresses;
 use aesp_node_config::Config;
@@ -126,7 +126,7 @@ impl Node {
                 handles,
                 |(connections, responders)| async move {
                     connections.close_disowned(&responders).await;
-                    Ok::<_, Infallible>(())
+                    Ok::<_, !>(())
                 },
             );
         }

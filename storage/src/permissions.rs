@@ -114,11 +114,8 @@ impl Transaction {
         }
         let mut tenants = BTreeSet::new();
         for (_, row) in rows {
-            let ids = row.chunks_exact(TENANT_BYTES);
-            if !ids.remainder().is_empty() {
-                return Ok(everybody);
-            }
-            tenants.extend(ids.filter_map(|id| TenantId::from_slice(id).ok()));
+            let (ids, []) = row.as_chunks::<TENANT_BYTES>() else { return Ok(everybody) };
+            tenants.extend(ids.iter().filter_map(|id| TenantId::from_slice(id).ok()));
         }
         let tenants = (!tenants.contains(&TenantId::PLATFORM)).then_some(tenants);
         Ok(PermissionsSince { position: end, tenants })

@@ -3,12 +3,6 @@
 //   OAUTH=…/build/index.js ISSUER=https://… HOSTS=https://…,https://… TENANT=… API_KEY=aesp_… NODE_EXTRA_CA_CERTS=… node oauth-client.mjs
 //
 // ISSUER is what the Host calls itself, HOSTS where its nodes are.
-import { webcrypto } from 'node:crypto';
-
-// Debian 12 has Node.js 18, where these are not global yet.
-globalThis.crypto ??= webcrypto;
-globalThis.CryptoKey ??= webcrypto.CryptoKey;
-
 const oauth = await import(process.env.OAUTH);
 const { ISSUER, HOSTS, TENANT, API_KEY } = process.env;
 

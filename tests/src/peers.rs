@@ -50,17 +50,13 @@ pub fn sqlite() -> anyhow::Result<PathBuf> {
     find("AESP_MCP_SQLITE_BIN", "mcp-sqlite", "mcp-server-sqlite")
 }
 
-/// Returns a command of a program that MCP's own people wrote: `conformance`, `mcp-inspector` or `mcp-server-everything`. It runs on the
-/// Node.js beside it, and trusts the certificates of `ca` beside the system's.
+/// Returns a command of a program that MCP's own people wrote: `conformance`, `mcp-inspector` or `mcp-server-everything`. It trusts
+/// the certificates of `ca` beside the system's.
 ///
 /// # Errors
 /// When it is not installed.
 pub fn mcp_js(binary: &str, ca: Option<&Path>) -> anyhow::Result<Command> {
-    let program = find("AESP_MCP_JS_BIN", "mcp-js", binary)?;
-    let own = program.parent().map(Path::to_owned).unwrap_or_default();
-    let path = env::var_os("PATH").unwrap_or_default();
-    let mut command = Command::new(program);
-    command.env("PATH", env::join_paths(std::iter::once(own).chain(env::split_paths(&path)))?);
+    let mut command = Command::new(find("AESP_MCP_JS_BIN", "mcp-js", binary)?);
     if let Some(ca) = ca {
         command.env("NODE_EXTRA_CA_CERTS", ca);
     }
@@ -102,10 +98,9 @@ pub fn mcp_js_client(package: &str) -> anyhow::Result<Command> {
 /// # Errors
 /// When it is not installed.
 pub fn mcp_js_script(script: &str) -> anyhow::Result<Command> {
-    let node = find("AESP_MCP_CLIENT_JS_BIN", "mcp-client-js", "node")?;
-    let mut command = Command::new(&node);
+    let mut command = Command::new("node");
     command.arg(Path::new(env!("AESP_REPOSITORY")).join("tests/peers").join(script));
-    command.env("MODULES", node.parent().context("a program is in a folder")?);
+    command.env("MODULES", installed_folder("mcp-client-js")?);
     Ok(command)
 }
 
@@ -130,26 +125,21 @@ pub fn filesystem(folder: &Path) -> anyhow::Result<McpCommand> {
 /// # Errors
 /// When either is not installed.
 pub fn playwright() -> anyhow::Result<Vec<String>> {
-    let [node, server] =
-        ["node", "playwright-mcp"].map(|binary| find("AESP_PLAYWRIGHT_BIN", "playwright", binary));
+    let server = find("AESP_PLAYWRIGHT_BIN", "playwright", "playwright-mcp")?;
     let chromium = env::var("AESP_CHROMIUM").unwrap_or_else(|_| "/usr/bin/chromium".to_owned());
     ensure!(
         Path::new(&chromium).is_file(),
         "{chromium} is not there: run scripts/install-peers, or set AESP_CHROMIUM"
     );
-    let mut line = vec![node?.display().to_string(), server?.display().to_string()];
+    let mut line = vec![server.display().to_string()];
     line.extend(["--headless", "--no-sandbox", "--executable-path", &chromium].map(str::to_owned));
     Ok(line)
 }
 
 fn mcp_js_server(binary: &str, arguments: &[&str]) -> anyhow::Result<McpCommand> {
-    let server = mcp_js(binary, None)?.into_std();
-    let program = server.get_program().to_string_lossy();
-    let mut command = McpCommand::new([&[program.as_ref()], arguments].concat())?;
-    for (name, value) in server.get_envs() {
-        command.env.insert(name.to_string_lossy().into(), value.unwrap_or_default().to_string_lossy().into());
-    }
-    Ok(command)
+    let server = find("AESP_MCP_JS_BIN", "mcp-js", binary)?;
+    let program = server.to_string_lossy();
+    Ok(McpCommand::new([&[program.as_ref()], arguments].concat())?)
 }
 
 /// Returns `mcp-proxy`, which passes MCP on and governs nothing: for `make bench-mcp`.
@@ -200,12 +190,12 @@ pub fn weed() -> anyhow::Result<PathBuf> {
     find("AESP_SEAWEED_BIN", "seaweed", "weed")
 }
 
-/// Returns a command of the linter of OpenAPI documents, which runs on the Node.js beside it and sends no telemetry.
+/// Returns a command of the linter of OpenAPI documents, which sends no telemetry.
 ///
 /// # Errors
 /// When it is not installed.
 pub fn redocly() -> anyhow::Result<Command> {
-    let mut command = on_own_node(find("AESP_REDOCLY_BIN", "redocly", "redocly")?)?;
+    let mut command = Command::new(find("AESP_REDOCLY_BIN", "redocly", "redocly")?);
     command.env("REDOCLY_TELEMETRY", "off").env("REDOCLY_SUPPRESS_UPDATE_NOTICE", "true");
     Ok(command)
 }
@@ -215,7 +205,7 @@ pub fn redocly() -> anyhow::Result<Command> {
 /// # Errors
 /// When it is not installed.
 pub fn prism() -> anyhow::Result<Command> {
-    on_own_node(find("AESP_PRISM_BIN", "prism", "prism")?)
+    Ok(Command::new(find("AESP_PRISM_BIN", "prism", "prism")?))
 }
 
 /// Returns the folder of ReadMe's examples of OpenAPI documents.
@@ -223,20 +213,16 @@ pub fn prism() -> anyhow::Result<Command> {
 /// # Errors
 /// When it is not installed.
 pub fn openapi_examples() -> anyhow::Result<PathBuf> {
-    let own = env::var_os("HOME").map(|home| Path::new(&home).join(".cache/aesp"));
-    let root = env::var_os("AESP_PEERS_DIR").map(PathBuf::from).or(own).context("HOME is not set")?;
-    let folder = root.join("oas-examples");
-    ensure!(folder.is_dir(), "{} is not there: run scripts/install-peers", folder.display());
-    Ok(folder)
+    installed_folder("oas-examples")
 }
 
-/// Returns a command that finds the Node.js beside its program first.
-fn on_own_node(program: PathBuf) -> anyhow::Result<Command> {
-    let own = program.parent().map(Path::to_owned).unwrap_or_default();
-    let path = env::var_os("PATH").unwrap_or_default();
-    let mut command = Command::new(program);
-    command.env("PATH", env::join_paths(std::iter::once(own).chain(env::split_paths(&path)))?);
-    Ok(command)
+/// Returns a folder of `scripts/install-peers`.
+fn installed_folder(name: &str) -> anyhow::Result<PathBuf> {
+    let own = env::var_os("HOME").map(|home| Path::new(&home).join(".cache/aesp"));
+    let root = env::var_os("AESP_PEERS_DIR").map(PathBuf::from).or(own).context("HOME is not set")?;
+    let folder = root.join(name);
+    ensure!(folder.is_dir(), "{} is not there: run scripts/install-peers", folder.display());
+    Ok(folder)
 }
 
 /// Returns the fuzzer that takes an OpenAPI document at its word.

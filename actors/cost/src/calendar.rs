@@ -93,14 +93,14 @@ impl Zone {
         self.0.iana_name().unwrap_or("UTC")
     }
 
-    fn local(&self, at: Timestamp) -> jiff::Zoned {
+    fn local(&self, at: Timestamp) -> jiff::ZonedDateTime {
         let at = jiff::Timestamp::from_millisecond(at.0.clamp(0, LATEST_MS)).expect("it is within the range");
-        at.to_zoned(self.0.clone())
+        at.to_zoned_datetime(self.0.clone())
     }
 
     /// Returns a day's first moment, also where a change of the clocks skips its midnight.
     fn start_of(&self, date: Date) -> Timestamp {
-        let start = date.to_zoned(self.0.clone()).expect("dates are far from the calendar's ends");
+        let start = date.to_zoned_datetime(self.0.clone()).expect("dates are far from the calendar's ends");
         Timestamp(start.timestamp().as_millisecond())
     }
 

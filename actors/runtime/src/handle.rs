@@ -110,7 +110,6 @@ impl Runtimes {
     }
 
     /// Answers what the Runtimes' component of a peer asked by [`Peers::request`]. Dropping the answer cancels.
-    #[must_use]
     pub fn asked(&self, from: Incarnation, payload: Bytes) -> BoxStream<'static, Result<Bytes, Refusal>> {
         cluster::asked(&self.shared, from, payload)
     }

@@ -64,7 +64,7 @@ impl Meter {
 
     fn change(&self, change: impl Fn(Level) -> Option<Level>) -> Option<Level> {
         let next = |word| change(Level::unpack(word)).map(Level::pack);
-        self.0.fetch_update(Ordering::AcqRel, Ordering::Acquire, next).ok().map(Level::unpack)
+        self.0.try_update(Ordering::AcqRel, Ordering::Acquire, next).ok().map(Level::unpack)
     }
 }
 

@@ -27,7 +27,7 @@ impl Starts {
     pub(crate) fn take(&self, now: Instant) -> bool {
         let now = self.step(now);
         let one_less = |word: u64| (fresh(word, now) > 0).then(|| word - 1);
-        self.word.fetch_update(Ordering::AcqRel, Ordering::Acquire, one_less).is_ok()
+        self.word.try_update(Ordering::AcqRel, Ordering::Acquire, one_less).is_ok()
     }
 
     pub(crate) fn any(&self, now: Instant) -> bool {

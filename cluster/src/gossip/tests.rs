@@ -258,7 +258,7 @@ impl Datagrams for FaultyDatagrams {
     async fn recv_from(&self, buffer: &mut [u8]) -> io::Result<(usize, SocketAddr)> {
         let received = self.socket.recv_from(buffer).await?;
         let broken =
-            self.breaks.fetch_update(Ordering::SeqCst, Ordering::SeqCst, |left| left.checked_sub(1)).is_ok();
+            self.breaks.try_update(Ordering::SeqCst, Ordering::SeqCst, |left| left.checked_sub(1)).is_ok();
         if broken { Err(io::Error::other("the socket broke")) } else { Ok(received) }
     }
 }

@@ -240,7 +240,6 @@ fn any_case(command: clap::Command) -> clap::Command {
 }
 
 /// Runs the command that the process was started with, as this build does.
-#[must_use]
 pub fn main(server: Box<dyn Server>) -> ExitCode {
     let words: Vec<_> = std::env::args_os().collect();
     let matches = command().version(server.version()).try_get_matches_from(&words);

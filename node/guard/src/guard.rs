@@ -4,7 +4,6 @@
 //! Each RPC declares its operation in its descriptor (`options.proto`). An RPC that declares none is not served, and fails the tests.
 
 use std::{
-    convert::Infallible,
     sync::Arc,
     task::{Context as TaskContext, Poll},
 };
@@ -243,9 +242,9 @@ impl Guard {
     /// Has an admitted request answered.
     ///
     /// INVARIANT R1: a node that lost its place while it worked hands nothing out. Parts of streams are checked one by one.
-    async fn answer<S>(&self, request: Request<Body>, inner: S) -> Result<Response, Infallible>
+    async fn answer<S>(&self, request: Request<Body>, inner: S) -> Result<Response, !>
     where
-        S: Service<Request<Body>, Response = Response, Error = Infallible> + Clone + Send + Sync + 'static,
+        S: Service<Request<Body>, Response = Response, Error = !> + Clone + Send + Sync + 'static,
         S::Future: Send,
     {
         // Only an operation that must be authorized has a caller.
@@ -346,14 +345,14 @@ pub struct Guarded<S> {
 
 impl<S> Service<Request<Body>> for Guarded<S>
 where
-    S: Service<Request<Body>, Response = Response, Error = Infallible> + Clone + Send + Sync + 'static,
+    S: Service<Request<Body>, Response = Response, Error = !> + Clone + Send + Sync + 'static,
     S::Future: Send,
 {
     type Response = Response;
-    type Error = Infallible;
-    type Future = BoxFuture<'static, Result<Response, Infallible>>;
+    type Error = !;
+    type Future = BoxFuture<'static, Result<Response, !>>;
 
-    fn poll_ready(&mut self, context: &mut TaskContext<'_>) -> Poll<Result<(), Infallible>> {
+    fn poll_ready(&mut self, context: &mut TaskContext<'_>) -> Poll<Result<(), !>> {
         self.inner.poll_ready(context)
     }
 

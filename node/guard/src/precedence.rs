@@ -2,7 +2,6 @@
 //! node dispatches calls, logins therefore start one at a time, at a rate that uses a few percent of the machine.
 
 use std::{
-    convert::Infallible,
     hash::Hash,
     net::IpAddr,
     num::NonZero,
@@ -109,7 +108,7 @@ impl Precedence {
 }
 
 fn queue<K: Clone + Eq + Hash>(queues: &Queues<K>, key: &K) -> Arc<Queue<()>> {
-    let Ok(queue) = queues.get_or_insert_with(key, || Ok::<_, Infallible>(Arc::default()));
+    let Ok(queue) = queues.get_or_insert_with(key, || Ok::<_, !>(Arc::default()));
     queue
 }
 

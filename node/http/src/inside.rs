@@ -1,5 +1,4 @@
 use std::{
-    convert::Infallible,
     sync::Arc,
     task::{Context, Poll},
 };
@@ -80,10 +79,10 @@ pub(super) fn identifying(headers: &HeaderMap) -> HeaderMap {
 
 impl Service<Request<tonic::body::Body>> for AsClient {
     type Response = Response<Body>;
-    type Error = Infallible;
-    type Future = BoxFuture<'static, Result<Self::Response, Infallible>>;
+    type Error = !;
+    type Future = BoxFuture<'static, Result<Self::Response, !>>;
 
-    fn poll_ready(&mut self, context: &mut Context<'_>) -> Poll<Result<(), Infallible>> {
+    fn poll_ready(&mut self, context: &mut Context<'_>) -> Poll<Result<(), !>> {
         Service::<Request<Body>>::poll_ready(&mut self.services, context)
     }
 

@@ -1,6 +1,6 @@
 //! The REST endpoint: serves the RPCs of `aesp.v1` as HTTP and JSON under `/v1`. [`aesp_rest`] derives the routes from the descriptors.
 
-use std::{convert::Infallible, error::Error as _, pin::pin, sync::Arc, time::Duration};
+use std::{error::Error as _, pin::pin, sync::Arc, time::Duration};
 
 use aesp_call::{Caller, Resend, unknown_if_begun};
 use aesp_node_api::services::UNAUTHENTICATED_BYTES;
@@ -213,7 +213,7 @@ fn for_client(status: &Status, fresh_key: &str) -> Error {
 
 type Part = Result<(String, Option<String>), Status>;
 
-fn ended(parts: impl Stream<Item = Part> + Send) -> impl Stream<Item = Result<Event, Infallible>> + Send {
+fn ended(parts: impl Stream<Item = Part> + Send) -> impl Stream<Item = Result<Event, !>> + Send {
     let parts = parts.map(Some).chain(stream::iter([None]));
     parts.scan(false, |is_over, part| {
         let event = match part {

@@ -1,4 +1,4 @@
-use std::{convert::Infallible, time::Duration};
+use std::time::Duration;
 
 use aesp_metrics::Register;
 use aesp_supervision::{Jobs, Schedule};
@@ -61,7 +61,7 @@ impl Health {
     pub(crate) fn start(self, jobs: &Jobs) {
         jobs.every(Schedule::new("health-report", INTERVAL), self, |health| async move {
             health.report().await;
-            Ok::<_, Infallible>(())
+            Ok::<_, !>(())
         });
     }
 }

@@ -106,7 +106,6 @@ fn bounded(name: &str) -> Result<String, Error> {
 #[cfg(test)]
 mod tests {
     use rcgen::{CertificateParams, DnType, KeyPair, SanType};
-    use x509_parser::prelude::FromDer as _;
 
     use super::*;
 

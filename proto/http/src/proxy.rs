@@ -35,7 +35,8 @@ fn choose(url: &Url, variable: &impl Fn(&str) -> Option<String>) -> Result<Optio
         return Ok(None);
     };
     let proxy = address(&text).ok_or_else(|| invalid(name))?;
-    let matcher = Matcher::builder().all(proxy.origin().ascii_serialization()).no(direct).build();
+    let matcher = Matcher::builder().all(proxy.origin().ascii_serialization()).no(direct);
+    let matcher = matcher.build_strict().map_err(|_| invalid(name))?;
     let origin = url.origin().ascii_serialization().parse().map_err(|_| "the URL's host is not valid")?;
     Ok(matcher.intercept(&origin).is_some().then_some(proxy))
 }

@@ -42,16 +42,16 @@ const REOFFER_LONGEST_MS = 60_000;
 type Stream = ClientDuplexStream<RuntimeFrame, HostFrame>;
 
 export class Link {
+  readonly #ending = Promise.withResolvers<AespError | undefined>();
+  readonly #asking = Promise.withResolvers<string>();
   /** Settles when the link is over: with nothing if it was left on purpose, or with what broke it. */
-  readonly ended: Promise<AespError | undefined>;
+  readonly ended: Promise<AespError | undefined> = this.#ending.promise;
   /** Settles when the Host wants the Runtime to leave, with the reason. The link serves until `leave`. */
-  readonly asked: Promise<string>;
+  readonly asked: Promise<string> = this.#asking.promise;
   /** Older links, which leave once this one offers the tools. */
   succeeded: readonly Link[] = [];
   isOver = false;
 
-  #end: (reason?: AespError) => void = () => {};
-  #ask: (reason: string) => void = () => {};
   #wasAsked = false;
   readonly #lease: Lease;
   readonly #heartbeatMs: number;
@@ -74,12 +74,6 @@ export class Link {
     private readonly stream: Stream,
     announced: AnnounceRuntimeResponse,
   ) {
-    this.ended = new Promise((resolve) => {
-      this.#end = resolve;
-    });
-    this.asked = new Promise((resolve) => {
-      this.#ask = resolve;
-    });
     this.#lease = new Lease(announced.leaseMs, performance.now(), Math.random());
     this.#heartbeatMs = announced.heartbeatMs || DEFAULT_HEARTBEAT_MS;
     this.#develops = announced.featureConfig["runtime.mode"] === "DEVELOPMENT";
@@ -171,6 +165,10 @@ export class Link {
   /** Ends a link that leaves and has nothing open. */
   leaveIfDone(): void {
     if (this.#lastWordAnswered && !this.#held.length && this.shared.ledger.isIdle(this.generation)) this.#end();
+  }
+
+  #end(reason?: AespError): void {
+    this.#ending.resolve(reason);
   }
 
   /** Does something later, if the link is still there. */
@@ -323,7 +321,7 @@ export class Link {
       this.leave(reason);
     }
     this.#wasAsked = true;
-    this.#ask(reason);
+    this.#asking.resolve(reason);
   }
 }
 

@@ -68,9 +68,10 @@ fn hex(text: &str) -> Option<Zeroizing<[u8; KEY_BYTES]>> {
     if text.len() != 2 * KEY_BYTES {
         return None;
     }
-    for (byte, digits) in out.iter_mut().zip(text.as_bytes().chunks_exact(2)) {
+    let (pairs, _) = text.as_bytes().as_chunks();
+    for (byte, &[high, low]) in out.iter_mut().zip(pairs) {
         let digit = |digit: u8| char::from(digit).to_digit(16);
-        *byte = u8::try_from(digit(digits[0])? * 16 + digit(digits[1])?).ok()?;
+        *byte = u8::try_from(digit(high)? * 16 + digit(low)?).ok()?;
     }
     Some(out)
 }

@@ -179,7 +179,7 @@ impl Overlap {
 
     pub(crate) async fn meet(&self) {
         let first =
-            self.passes.fetch_update(Ordering::SeqCst, Ordering::SeqCst, |left| left.checked_sub(1)).is_ok();
+            self.passes.try_update(Ordering::SeqCst, Ordering::SeqCst, |left| left.checked_sub(1)).is_ok();
         if first {
             self.barrier.wait().await;
         }

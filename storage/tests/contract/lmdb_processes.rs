@@ -104,7 +104,7 @@ async fn a_change_by_another_process_wakes() {
 
 /// Writes two rows a transaction and says which it has committed.
 async fn write_for_ever(store: &Store) {
-    for n in 0.. {
+    for n in 0..=u64::MAX {
         let left = &raw(&format!("left/{n:06}"));
         let right = &raw(&format!("right/{n:06}"));
         let write = store.run_borrowing(|tx| {

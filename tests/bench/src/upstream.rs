@@ -1,7 +1,5 @@
 //! A stub of an MCP server over HTTP that costs next to nothing. Both of its tools echo.
 
-use std::convert::Infallible;
-
 use bytes::Bytes;
 use http_body_util::{BodyExt, Full};
 use hyper::{Method, Request, Response, body::Incoming, server::conn::http1, service::service_fn};
@@ -57,7 +55,7 @@ struct Arguments<'a> {
 /// The server, on loopback. It serves until it is dropped.
 pub struct Upstream {
     url: String,
-    _serving: JoinSet<std::io::Result<Infallible>>,
+    _serving: JoinSet<std::io::Result<!>>,
 }
 
 impl Upstream {
@@ -86,7 +84,7 @@ impl Upstream {
     }
 }
 
-async fn serve(listener: TcpListener) -> std::io::Result<Infallible> {
+async fn serve(listener: TcpListener) -> std::io::Result<!> {
     let mut connections = JoinSet::new();
     loop {
         let (stream, _) = listener.accept().await?;

@@ -28,7 +28,6 @@ pub fn skip(reason: &str) {
     skip_where(env::var("CI").ok().as_deref(), reason);
 }
 
-#[expect(clippy::print_stdout, reason = "a skipped test must be seen")]
 fn skip_where(ci: Option<&str>, reason: &str) {
     assert!(ci != Some("true"), "skipped in CI: {reason}");
     println!("SKIPPED: {reason}");

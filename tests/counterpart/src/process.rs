@@ -245,8 +245,8 @@ impl Process {
 }
 
 impl Drop for Process {
-    #[expect(clippy::print_stderr, reason = "the log is deleted with the test's folder")]
     fn drop(&mut self) {
+        // The log is deleted with the test's folder.
         if thread::panicking() {
             eprintln!("{}", self.tail());
         }

@@ -197,8 +197,8 @@ async fn events_are_followed_and_found_at_any_node_also_when_their_owner_node_wa
     };
     report(&clients, &trio.acme, MANY, "window").await;
     until("there is a segment", async || segments(&clients[2], 1).await).await.unwrap();
-    for node in 0..2 {
-        trio.nodes[node].process().kill().await.unwrap();
+    for node in &mut trio.nodes[..2] {
+        node.process().kill().await.unwrap();
     }
     until("the node that is left answers", async || segments(&clients[2], 1).await).await.unwrap();
     until("it takes events", async || {

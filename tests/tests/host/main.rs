@@ -1,5 +1,4 @@
 //! Tests of a real Host, as a process of its own, through its public interfaces.
-#![expect(clippy::unwrap_used, reason = "helpers of tests")]
 #![expect(clippy::too_many_lines, reason = "a scenario reads best from top to bottom")]
 
 mod access;

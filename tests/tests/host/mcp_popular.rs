@@ -61,11 +61,7 @@ fn settle(value: &mut Value) {
 async fn on_request_every_tool_of_popular_servers_is_listed_as_its_server_lists_it() {
     let folder = tempfile::tempdir().unwrap();
     let here = folder.path().display().to_string();
-    let path = peers::everything().unwrap().env["PATH"].clone();
-    let entry = |program: std::path::PathBuf, args: &[&str], mut env: Value| {
-        env["PATH"] = path.as_str().into();
-        json!({ "command": program, "args": args, "env": env })
-    };
+    let entry = |program: std::path::PathBuf, args: &[&str], env: Value| json!({ "command": program, "args": args, "env": env });
     let popular =
         |program: &str, args: &[&str], env: Value| entry(peers::popular(program).unwrap(), args, env);
     let atlassian = json!({
@@ -141,7 +137,6 @@ async fn on_request_every_tool_of_popular_servers_is_listed_as_its_server_lists_
 }
 
 /// Prints how much of a prompt the servers' tools take with and without search.
-#[expect(clippy::print_stdout, reason = "what was measured is printed")]
 async fn compare_with_search(host: &Host, key: Option<&str>) {
     let create = ["toolset", "create", "all", "--tenant", "default", "--tool", "*", "--mode", "search"];
     let (code, _, said) = aesp(host, &create).await;

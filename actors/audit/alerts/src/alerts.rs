@@ -1,4 +1,4 @@
-use std::{collections::BTreeMap, convert::Infallible, sync::Arc, time::Duration};
+use std::{collections::BTreeMap, sync::Arc, time::Duration};
 
 use aesp_audit::Recorder;
 use aesp_cluster::{Fence, Ownership};
@@ -106,11 +106,11 @@ impl Alerts {
         wiring.jobs.every(every("alert-metrics", SHOW), Arc::clone(&owned), |owned| async move {
             owned.drop_foreign();
             owned.show(owned.clock.now());
-            Ok::<_, Infallible>(())
+            Ok::<_, !>(())
         });
         wiring.jobs.every(every("alert-cleanup", TRIM), Arc::clone(&owned), |owned| async move {
             trim::trim_all(&owned, owned.clock.now()).await;
-            Ok::<_, Infallible>(())
+            Ok::<_, !>(())
         });
         Ok(Self { inner: Arc::new(Inner { owned, receivers, monitors }) })
     }

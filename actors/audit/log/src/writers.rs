@@ -1,4 +1,4 @@
-use std::{convert::Infallible, sync::Arc, time::Duration};
+use std::{sync::Arc, time::Duration};
 
 use aesp_supervision::{Jobs, Schedule};
 use tokio::sync::Mutex;
@@ -38,7 +38,7 @@ impl Writers {
         let schedule = Schedule::new("audit-refusals", options.flush_every).optional();
         jobs.every(schedule, Arc::clone(&flusher), |flusher| async move {
             flusher.flush().await;
-            Ok::<_, Infallible>(())
+            Ok::<_, !>(())
         });
         Ok(Self { flusher, stop })
     }

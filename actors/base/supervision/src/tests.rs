@@ -37,7 +37,7 @@ impl Actor for Child {
 
     async fn pre_start(&self, _: ActorRef<Message>, world: World) -> Result<Self::State, ActorProcessingErr> {
         let in_outage =
-            world.outage.fetch_update(Ordering::SeqCst, Ordering::SeqCst, |left| left.checked_sub(1));
+            world.outage.try_update(Ordering::SeqCst, Ordering::SeqCst, |left| left.checked_sub(1));
         if in_outage.is_ok() {
             return Err(Unavailable::because("the store is away"));
         }
@@ -98,7 +98,7 @@ async fn a_panic_before_a_message_is_a_crash_of_its_actor() {
     let left = Arc::clone(&ordered);
     let metrics = Metrics::new(&Registry::new()).unwrap().before_each_message(Arc::new(move |kind| {
         let hit = kind == "child"
-            && left.fetch_update(Ordering::SeqCst, Ordering::SeqCst, |left| left.checked_sub(1)).is_ok();
+            && left.try_update(Ordering::SeqCst, Ordering::SeqCst, |left| left.checked_sub(1)).is_ok();
         assert!(!hit, "told to");
     }));
     let supervisor = Supervisor::root("test", metrics.clone()).await.unwrap();

@@ -8,7 +8,7 @@ use super::{
 };
 use crate::{dimension, money, number};
 
-const DELIMITERS: [u8; 3] = [b'\t', b';', b','];
+const DELIMITERS: [u8; 3] = *b"\t;,";
 /// Columns for people, which are not read.
 const NOTES: [&str; 6] = ["description", "note", "notes", "comment", "comments", "remarks"];
 const NUMBERS: [&str; 7] = ["price", "per", "above", "monthly_above", "quantity", "cost", "unit_cost"];

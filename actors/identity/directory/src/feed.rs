@@ -5,7 +5,7 @@ mod listing;
 mod reconcile;
 mod syncrepl;
 
-use std::{collections::HashSet, convert::Infallible, time::Duration};
+use std::{collections::HashSet, time::Duration};
 
 use aesp_outbound::{Cause, Failure};
 use tokio::{sync::mpsc, task::spawn_blocking, time::sleep};
@@ -49,11 +49,7 @@ const ALIVE: Duration = Duration::from_secs(2);
 const MANY_MEMBERS: usize = 1_000;
 
 /// Streams a directory's updates to `news` until that fails.
-pub(crate) async fn follow(
-    pool: &Pool,
-    from: Cookies,
-    news: &mpsc::Sender<News>,
-) -> Result<Infallible, Failure> {
+pub(crate) async fn follow(pool: &Pool, from: Cookies, news: &mpsc::Sender<News>) -> Result<!, Failure> {
     let (mut connection, ldap) = pool.reader().await?.share().await?;
     let server = connection.greet().await?;
     let speaks = |oid: &str| server.texts("supportedControl").any(|one| one == oid);
@@ -80,7 +76,7 @@ async fn poll(
     mut connection: Connection,
     settings: &Settings,
     news: &mpsc::Sender<News>,
-) -> Result<Infallible, Failure> {
+) -> Result<!, Failure> {
     send_update(news, News::Mode("poll")).await?;
     loop {
         listing::all(&mut connection, settings, news).await?;

@@ -3,7 +3,6 @@
 
 use std::{
     collections::{HashMap, VecDeque},
-    convert::Infallible,
     net::IpAddr,
     sync::{Arc, Mutex, PoisonError, Weak},
     time::Duration,
@@ -63,7 +62,7 @@ impl Guesses {
         familiar: impl Future<Output = bool>,
         check: impl Future<Output = Result<Verdict, Error>>,
     ) -> Result<Option<Verdict>, Error> {
-        let Ok(account) = self.0.get_or_insert_with(account, || Ok::<_, Infallible>(Arc::default()));
+        let Ok(account) = self.0.get_or_insert_with(account, || Ok::<_, !>(Arc::default()));
         let account = || account.lock().unwrap_or_else(PoisonError::into_inner);
         let source = from.map(network);
         let guess = account().guess(source, Sha256::digest(password.as_bytes()).into());

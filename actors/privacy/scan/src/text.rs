@@ -3,7 +3,7 @@
 mod context;
 mod lists;
 
-use std::{convert::Infallible, ops::Range, sync::Arc};
+use std::{ops::Range, sync::Arc};
 
 use aesp_data_types::{
     keys::{Key, Role},
@@ -128,7 +128,7 @@ impl<'d, 't> Scan<'d, 't> {
     pub fn credentials(&mut self) {
         let Ok(()) = self.in_both_spellings(|scan| {
             scan.literals(false);
-            Ok::<_, Infallible>(())
+            Ok::<_, !>(())
         });
     }
 

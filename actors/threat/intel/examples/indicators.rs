@@ -53,7 +53,8 @@ fn main() -> Result<(), Box<dyn Error>> {
         let mut times = Vec::new();
         let mut hits = 0;
         // The median of short batches leaves out the time in which other processes ran.
-        for batch in values.chunks_exact(BATCH as usize) {
+        let (batches, _) = values.as_chunks::<{ BATCH as usize }>();
+        for batch in batches {
             let started = Instant::now();
             hits += batch.iter().filter_map(|value| black_box(intel.destination(value, now))).count();
             times.push(started.elapsed() / BATCH);

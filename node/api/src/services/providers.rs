@@ -1,5 +1,3 @@
-use std::convert::Infallible;
-
 use aesp_federation::{Error as FederationError, Federation, Provider};
 use aesp_identity::{Change, Principal, Provisioned, SourceName, provision};
 use aesp_proto::{
@@ -61,7 +59,7 @@ impl Providers {
         let now = self.base.clock.now();
         let entropy = self.base.entropy.clone();
         // The login's own steps, in a transaction that always fails, so that nothing of them is kept.
-        let tried = self.base.store.run::<Infallible, Tried, _>(move |tx| {
+        let tried = self.base.store.run::<!, Tried, _>(move |tx| {
             let arrival = arrival.clone();
             let entropy = entropy.clone();
             Box::pin(async move {

@@ -1,4 +1,4 @@
-use std::{convert::Infallible, sync::Arc, time::Duration};
+use std::{sync::Arc, time::Duration};
 
 use aesp_call::{Caller, Tracked, View};
 use aesp_cluster::peer::{Answer, PeerError};
@@ -63,7 +63,7 @@ impl Gathered {
     }
 
     pub(super) fn response(self) -> Response {
-        let frames = self.frames.into_iter().map(Ok::<_, Infallible>);
+        let frames = self.frames.into_iter().map(Ok::<_, !>);
         with_head(self.head, Body::new(StreamBody::new(stream::iter(frames))))
     }
 }
@@ -88,7 +88,7 @@ impl Passing {
     pub(super) fn response(self, head: ForwardedHead) -> Response {
         let frames = stream::unfold(self, |mut passing| async move {
             let frame = passing.next().await?;
-            Some((Ok::<_, Infallible>(frame), passing))
+            Some((Ok::<_, !>(frame), passing))
         });
         with_head(head, Body::new(StreamBody::new(frames)))
     }
@@ -242,7 +242,7 @@ mod tests {
         done.insert("grpc-status", HeaderValue::from_static("0"));
         for (trailers, expected) in [(end(lost()), Code::Unknown), (done, Code::Ok)] {
             let frames = [Frame::data(Bytes::from_static(b"part")), Frame::trailers(trailers)];
-            let body = Body::new(StreamBody::new(stream::iter(frames.map(Ok::<_, Infallible>))));
+            let body = Body::new(StreamBody::new(stream::iter(frames.map(Ok::<_, !>))));
             let unknown = |_: Error| Error::new(ErrorCode::OutcomeUnknown, "it may have run");
             let mapped = map_final_error(Response::new(body), unknown).into_body();
             let all = http_body_util::BodyExt::collect(mapped).await.unwrap();

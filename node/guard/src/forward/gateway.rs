@@ -1,6 +1,6 @@
 //! Decides whether a request is answered here or takes a passage to its session's owner.
 
-use std::{convert::Infallible, sync::Arc};
+use std::sync::Arc;
 
 use aesp_call::{Caller, Drain, View, Work, invites_retry};
 use aesp_proto::{
@@ -76,9 +76,9 @@ impl Forward {
     }
 
     /// Answers an authenticated request here, or has its owner answer it.
-    pub(crate) async fn pass<S>(&self, request: Request<Body>, mut inner: S) -> Result<Response, Infallible>
+    pub(crate) async fn pass<S>(&self, request: Request<Body>, mut inner: S) -> Result<Response, !>
     where
-        S: Service<Request<Body>, Response = Response, Error = Infallible> + Clone + Send + Sync + 'static,
+        S: Service<Request<Body>, Response = Response, Error = !> + Clone + Send + Sync + 'static,
         S::Future: Send,
     {
         // INVARIANT: forwarded once at most. A node that is no longer the owner reports that to the gateway.

@@ -2,7 +2,7 @@
 
 mod remote;
 
-use std::{convert::Infallible, sync::Arc, time::Duration};
+use std::{sync::Arc, time::Duration};
 
 use aesp_call::{Caller, Drain, Work, invites_retry, unknown_if_begun};
 use aesp_cluster::Ownership;
@@ -63,7 +63,7 @@ impl Again {
 
 impl<S> Passage<S>
 where
-    S: Service<Request<Body>, Response = Response, Error = Infallible> + Clone + Send + Sync + 'static,
+    S: Service<Request<Body>, Response = Response, Error = !> + Clone + Send + Sync + 'static,
     S::Future: Send,
 {
     /// `may_have_begun` says whether an owner has had the request before.

@@ -1,6 +1,6 @@
 //! Encodes responses as server-sent events.
 
-use std::{convert::Infallible, time::Duration};
+use std::time::Duration;
 
 use axum::{
     body::{Body, to_bytes},
@@ -16,9 +16,7 @@ const EVENTS: &str = "text/event-stream";
 const SILENCE: Duration = Duration::from_secs(15);
 
 /// Sends events as they come.
-pub(super) fn events_response(
-    events: impl Stream<Item = Result<Event, Infallible>> + Send + 'static,
-) -> Response {
+pub(super) fn events_response(events: impl Stream<Item = Result<Event, !>> + Send + 'static) -> Response {
     streamed(Sse::new(events).keep_alive(KeepAlive::new().interval(SILENCE)).into_response().into_body())
 }
 

@@ -67,7 +67,7 @@ impl Subscribed {
     }
 
     fn sender(&self, session: &str) -> Arc<watch::Sender<Uris>> {
-        let made = self.0.get_or_insert_with(session, || Ok::<_, std::convert::Infallible>(Arc::default()));
+        let made = self.0.get_or_insert_with(session, || Ok::<_, !>(Arc::default()));
         made.unwrap_or_default()
     }
 

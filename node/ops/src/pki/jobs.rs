@@ -1,6 +1,5 @@
 use std::{
     collections::BTreeMap,
-    convert::Infallible,
     sync::{Arc, atomic::Ordering},
     time::Duration,
 };
@@ -48,11 +47,11 @@ impl Pki {
         let work = Work { pki: self.clone(), wiring };
         jobs.every(Schedule::new("certificate-renewal", LOOK), work.clone(), |work| async move {
             work.renew().await;
-            Ok::<_, Infallible>(())
+            Ok::<_, !>(())
         });
         jobs.every(Schedule::new("revocation-lists", LOOK), work.clone(), |work| async move {
             work.fetch().await;
-            Ok::<_, Infallible>(())
+            Ok::<_, !>(())
         });
         jobs.start(Schedule::new("certificate-report", REPORT), move || ReportJob {
             work: work.clone(),

@@ -1,6 +1,6 @@
 //! Sends the frames that change a connection's offers: all of them, in order, also when the connection is busy.
 
-use std::{collections::VecDeque, convert::Infallible, sync::Mutex};
+use std::{collections::VecDeque, sync::Mutex};
 
 use aesp_proto::v1::RuntimeFrame;
 use tokio::sync::{
@@ -34,13 +34,13 @@ impl Backlog {
     }
 
     /// Moves waiting frames to the queue whenever that has room.
-    pub(crate) async fn flush(&self) -> Infallible {
+    pub(crate) async fn flush(&self) -> ! {
         loop {
             if self.is_empty() {
                 self.filled.notified().await;
                 continue;
             }
-            let Ok(room) = self.outgoing.reserve().await else { return std::future::pending().await };
+            let Ok(room) = self.outgoing.reserve().await else { std::future::pending().await };
             // Locked until the frame is queued, so that no newer one overtakes it.
             let mut waiting = lock(&self.waiting);
             if let Some(frame) = waiting.pop_front() {

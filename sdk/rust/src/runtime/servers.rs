@@ -2,7 +2,6 @@
 
 use std::{
     collections::{BTreeMap, HashMap},
-    convert::Infallible,
     sync::Arc,
     time::Duration,
 };
@@ -124,8 +123,8 @@ impl Servers {
         link: mpsc::Sender<RuntimeFrame>,
         part_bytes: Option<usize>,
         instances: HashMap<String, Vec<String>>,
-    ) -> Infallible {
-        let Some(part_bytes) = part_bytes else { return std::future::pending().await };
+    ) -> ! {
+        let Some(part_bytes) = part_bytes else { std::future::pending().await };
         let mut latest = self.latest.subscribe();
         let mut sent = Table::new();
         let mut reports = name_instances(&latest.borrow(), &instances, part_bytes);

@@ -2,7 +2,6 @@
 
 use std::{
     collections::HashMap,
-    convert::Infallible,
     sync::{Arc, Weak},
     time::Duration,
 };
@@ -104,7 +103,7 @@ impl Listener {
         }
     }
 
-    async fn follow(&mut self, mut session: Session) -> Result<Infallible, Failure> {
+    async fn follow(&mut self, mut session: Session) -> Result<!, Failure> {
         let statements = format!("{IDLE_LIMIT}; LISTEN \"aesp_{}\"", self.database.store_id());
         session.execute(&statements).await?;
         loop {

@@ -58,18 +58,16 @@ async fn alerts(host: &Host, count: usize) -> String {
 }
 
 /// Registers a bridge, and runs the command that this prints.
-async fn bridge(host: &Host, name: &str, everything: &Command) -> Process {
-    bridge_with(host, name, &["--allow-programs"], everything).await
+async fn bridge(host: &Host, name: &str) -> Process {
+    bridge_with(host, name, &["--allow-programs"]).await
 }
 
-async fn bridge_with(host: &Host, name: &str, flags: &[&str], everything: &Command) -> Process {
+async fn bridge_with(host: &Host, name: &str, flags: &[&str]) -> Process {
     let printed = aesp(host, &[&["server", "bridge", name], flags].concat()).await;
     let words = printed["command"].as_array().unwrap().iter().map(|word| word.as_str().unwrap());
     let mut command = Command::new(host.site().binary());
     command.args(words.skip(1)).current_dir(host.folder()).stdin(Stdio::null());
     command.env("AESP_PROFILE", host.folder().join("no-profile.toml"));
-    // Its Node.js.
-    command.envs(everything.as_std().get_envs().map(|(name, value)| (name, value.unwrap())));
     Process::start(command, &host.folder().join(format!("{name}.log"))).unwrap()
 }
 
@@ -83,8 +81,8 @@ async fn a_server_is_added_broken_mended_upgraded_given_a_new_secret_and_removed
     let time = time.to_str().unwrap();
     let Trio { nodes, administrator, agent, acme, .. } = Trio::new().await.unwrap();
     let [one, two, three] = &nodes[..] else { panic!("a trio has three nodes") };
-    let mut east = bridge(one, "east", &everything).await;
-    let west = bridge(two, "west", &everything).await;
+    let mut east = bridge(one, "east").await;
+    let west = bridge(two, "west").await;
     let now =
         async |host| call(host, &agent, "time_get_current_time", json!({ "timezone": "Asia/Tokyo" })).await;
 
@@ -164,9 +162,8 @@ async fn a_server_is_added_broken_mended_upgraded_given_a_new_secret_and_removed
 #[tokio::test]
 async fn the_alert_names_a_programs_lost_bridge_and_ends_although_the_node_crashed() {
     let World { mut host, administrator, .. } = World::new().await.unwrap();
-    let python = Command::new("python3");
-    let _remote_only = bridge_with(&host, "remote", &[], &python).await;
-    let mut tools = bridge(&host, "tools", &python).await;
+    let _remote_only = bridge_with(&host, "remote", &[]).await;
+    let mut tools = bridge(&host, "tools").await;
     let connected = until("both bridges are connected", async || {
         ensure!(scrape(&host, "aesp_runtime_connections").await? > 1.5);
         Ok(())
@@ -185,7 +182,7 @@ async fn the_alert_names_a_programs_lost_bridge_and_ends_although_the_node_crash
 
     host.process().kill().await.unwrap();
     host.restart().await.unwrap();
-    let _spare = bridge(&host, "spare", &python).await;
+    let _spare = bridge(&host, "spare").await;
     alerts(&host, 0).await;
 }
 

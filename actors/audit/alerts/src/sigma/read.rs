@@ -43,7 +43,9 @@ pub(super) fn documents(yaml: &str) -> Result<(Vec<SigmaRule>, Vec<CorrelationRu
         let name = value["title"].as_str().map_or(format!("document {number}"), |title| format!("`{title}`"));
         let parsed = checked(value).and_then(|text| {
             let parsed = parse_sigma_yaml(&text).map_err(|error| error.to_string())?;
-            parsed.into_result().map_err(|errors| errors.join("; "))
+            parsed
+                .into_result()
+                .map_err(|errors| errors.iter().map(ToString::to_string).collect::<Vec<_>>().join("; "))
         });
         let parsed = parsed.map_err(|why| format!("{name}: {why}"))?;
         rules.extend(parsed.rules);

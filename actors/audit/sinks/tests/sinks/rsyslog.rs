@@ -14,6 +14,7 @@ use aesp_sinks::{Config, Kind};
 use rcgen::{BasicConstraints, CertificateParams, DnType, ExtendedKeyUsagePurpose, IsCa, Issuer, KeyPair};
 use rustls::{
     ServerConfig,
+    crypto::aws_lc_rs,
     pki_types::{CertificateDer, PrivateKeyDer, pem::PemObject},
 };
 use serde_json::Value;
@@ -215,7 +216,9 @@ async fn forgetful(pki: &Pki, first: usize) -> (u16, Arc<Mutex<Vec<u8>>>) {
     let chain = pem("srv.crt");
     let key = pem("srv.key");
     let chain: Vec<_> = CertificateDer::pem_slice_iter(&chain).collect::<Result<_, _>>().unwrap();
-    let config = ServerConfig::builder_with_protocol_versions(&[&rustls::version::TLS13])
+    let config = ServerConfig::builder_with_provider(Arc::new(aws_lc_rs::default_provider()))
+        .with_protocol_versions(&[&rustls::version::TLS13])
+        .unwrap()
         .with_no_client_auth()
         .with_single_cert(chain, PrivateKeyDer::from_pem_slice(&key).unwrap())
         .unwrap();

@@ -270,7 +270,7 @@ async fn nothing_is_adopted_while_a_node_serves_on_the_original() {
     let restored = world.copy(&original).await;
     let store = original.store.clone();
     let renewing = async {
-        for beat in 0_u64.. {
+        for beat in 0..=u64::MAX {
             let key = &row_key(TenantId::PLATFORM, Kind::NODE, &[1; 8]);
             store
                 .run_borrowing(|tx| Box::pin(async move { tx.set_raw(key, &beat.to_be_bytes()) }))

@@ -39,7 +39,7 @@ impl Gate {
     }
 
     async fn pass(&self) {
-        if self.holds.fetch_update(SeqCst, SeqCst, |holds| holds.checked_sub(1)).is_ok() {
+        if self.holds.try_update(SeqCst, SeqCst, |holds| holds.checked_sub(1)).is_ok() {
             self.held.send_modify(|held| *held += 1);
             self.lets.acquire().await.expect("is never closed").forget();
             self.held.send_modify(|held| *held -= 1);

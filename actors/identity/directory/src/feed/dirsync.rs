@@ -5,7 +5,7 @@
 //!
 //! Source: Microsoft, "Polling for Changes Using the DirSync Control".
 
-use std::{collections::BTreeMap, convert::Infallible, fmt::Write as _, time::Duration};
+use std::{collections::BTreeMap, fmt::Write as _, time::Duration};
 
 use aesp_outbound::{Cause, Failure};
 use futures::try_join;
@@ -42,7 +42,7 @@ pub(super) async fn follow(
     server: &Entry,
     cookie: Vec<u8>,
     news: &mpsc::Sender<News>,
-) -> Result<Infallible, Failure> {
+) -> Result<!, Failure> {
     // Changes are reported for whole domains only.
     let domain = server.text("defaultNamingContext").ok_or_else(garbled)?;
     let changed = Notify::new();
@@ -53,7 +53,7 @@ pub(super) async fn follow(
 }
 
 /// Waits for word that anything has changed.
-async fn notified(mut ldap: Ldap, domain: &str, changed: &Notify) -> Result<Infallible, Failure> {
+async fn notified(mut ldap: Ldap, domain: &str, changed: &Notify) -> Result<!, Failure> {
     ldap.with_controls(vec![ber::notification()]);
     let begun = ldap.streaming_search(domain, Scope::Subtree, ANYTHING, vec!["objectGUID"]).await;
     let mut messages = begun.map_err(failure)?;
@@ -70,7 +70,7 @@ async fn changes(
     mut cookie: Vec<u8>,
     changed: &Notify,
     news: &mpsc::Sender<News>,
-) -> Result<Infallible, Failure> {
+) -> Result<!, Failure> {
     let mut attributes: Vec<String> = settings.user_attributes();
     attributes.extend(settings.group_attributes());
     // Whoever is moved has another name.

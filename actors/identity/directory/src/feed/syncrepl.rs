@@ -2,7 +2,6 @@
 
 use std::{
     collections::HashSet,
-    convert::Infallible,
     sync::atomic::{AtomicUsize, Ordering},
 };
 
@@ -34,7 +33,7 @@ pub(super) async fn follow(
     settings: &Settings,
     from: Cookies,
     news: &mpsc::Sender<News>,
-) -> Result<Infallible, Failure> {
+) -> Result<!, Failure> {
     send_update(news, News::Mode("syncrepl")).await?;
     let refreshed = AtomicUsize::new(0);
     let follow_sort = |sort: Sort, cookie: Vec<u8>| {
@@ -64,7 +63,7 @@ async fn alive(
     connection: &mut Connection,
     refreshed: &AtomicUsize,
     news: &mpsc::Sender<News>,
-) -> Result<Infallible, Failure> {
+) -> Result<!, Failure> {
     loop {
         sleep(ALIVE).await;
         connection.greet().await?;
@@ -90,7 +89,7 @@ struct SyncSearch<'a> {
 }
 
 impl SyncSearch<'_> {
-    async fn run(mut self, mut ldap: Ldap, cookie: Vec<u8>) -> Result<Infallible, Failure> {
+    async fn run(mut self, mut ldap: Ldap, cookie: Vec<u8>) -> Result<!, Failure> {
         let cookie = (!cookie.is_empty()).then_some(cookie);
         let request = SyncRequest { mode: RefreshMode::RefreshAndPersist, cookie, reload_hint: false };
         ldap.with_controls(vec![request.critical().into()]);

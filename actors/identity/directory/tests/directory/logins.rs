@@ -7,6 +7,7 @@ use aesp_proto::ErrorCode;
 use futures::future::join_all;
 use rustls::{
     ServerConfig,
+    crypto::aws_lc_rs,
     pki_types::{CertificateDer, PrivateKeyDer, pem::PemObject},
 };
 use tokio::{net::TcpListener, time::Instant};
@@ -142,7 +143,11 @@ async fn one_search_confirms_the_last_groups_and_misses_no_change() {
 async fn hollow(ldap: &Ldap) -> String {
     let certificate = CertificateDer::from_pem_file(ldap.ca().with_file_name("srv.crt")).unwrap();
     let key = PrivateKeyDer::from_pem_file(ldap.ca().with_file_name("srv.key")).unwrap();
-    let config = ServerConfig::builder().with_no_client_auth().with_single_cert(vec![certificate], key);
+    let config = ServerConfig::builder_with_provider(Arc::new(aws_lc_rs::default_provider()))
+        .with_safe_default_protocol_versions()
+        .unwrap()
+        .with_no_client_auth()
+        .with_single_cert(vec![certificate], key);
     let acceptor = TlsAcceptor::from(Arc::new(config.unwrap()));
     let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
     let url = format!("ldaps://{}", listener.local_addr().unwrap());

@@ -196,7 +196,7 @@ fn a_public_key_is_no_shared_secret() {
     for secret in encoded {
         let mut header = Header::new(Algorithm::HS256);
         header.kid = Some("k".into());
-        let token = encode(&header, &claims(), &EncodingKey::from_secret(&secret)).unwrap();
+        let token = encode(&header, &claims(), &EncodingKey::from_secret(&secret).unwrap()).unwrap();
         assert_eq!(verify(&token, provider, keys, LOGIN, NOW).err(), Some(Refusal::Algorithm));
         let mut careless = provider.clone();
         careless.algorithms.push(Algorithm::HS256);

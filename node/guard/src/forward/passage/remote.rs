@@ -1,6 +1,6 @@
 //! One attempt at another node: sends the request over the peer link, and rechecks permissions before the answer goes out.
 
-use std::{convert::Infallible, sync::Arc};
+use std::sync::Arc;
 
 use aesp_call::{Source, View, Work};
 use aesp_cluster::peer::{Answer, NotSent, PeerError, Topic};
@@ -30,7 +30,7 @@ use crate::{
 
 impl<S> Passage<S>
 where
-    S: Service<Request<Body>, Response = Response, Error = Infallible> + Clone + Send + Sync + 'static,
+    S: Service<Request<Body>, Response = Response, Error = !> + Clone + Send + Sync + 'static,
     S::Future: Send,
 {
     /// Has another node answer it.

@@ -72,7 +72,7 @@ impl Sides {
         let mut proxy = Command::new(program);
         let behind = peers::everything()?;
         let (proxy, proxied) = listening(&world, "proxy", |port| {
-            proxy.envs(behind.env).args(["--pass-environment", "--log-level", "WARNING"]);
+            proxy.args(["--pass-environment", "--log-level", "WARNING"]);
             proxy.args(["--port", &port.to_string(), "--", &behind.program]);
             proxy
         })

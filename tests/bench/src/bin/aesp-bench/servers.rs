@@ -1,6 +1,6 @@
 //! Many remote servers and users on one bridge: what one change costs, and what an idle session takes.
 
-use std::{collections::HashMap, convert::Infallible, time::Duration};
+use std::{collections::HashMap, time::Duration};
 
 use aesp_sdk::v1;
 use aesp_tests::{DEADLINE, McpClient, Process, World, procfs};
@@ -214,7 +214,7 @@ impl Stage {
 }
 
 /// Is every remote server. It gives each client a session, and offers no stream.
-async fn serve(listener: TcpListener) -> std::io::Result<Infallible> {
+async fn serve(listener: TcpListener) -> std::io::Result<!> {
     let mut connections = JoinSet::new();
     loop {
         let (stream, _) = listener.accept().await?;

@@ -52,8 +52,7 @@ pub(super) async fn add(stage: &Stage, owner: &Person<'_>) -> anyhow::Result<()>
     fs::create_dir_all(&documents)?;
     let filesystem = peers::filesystem(&documents)?.program;
     let filesystem = Path::new(&filesystem);
-    let node = filesystem.with_file_name("node");
-    let files = [node.as_path(), filesystem, documents.as_path()].map(quoted).join(" ");
+    let files = [filesystem, documents.as_path()].map(quoted).join(" ");
     let time = quoted(&peers::server("mcp-server-time")?);
     let sqlite = quoted(&peers::sqlite()?);
     let database = quoted(&stage.host.folder().join("library.db"));
