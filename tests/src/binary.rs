@@ -16,14 +16,14 @@ pub fn aesp_binary() -> anyhow::Result<PathBuf> {
     program_beside("aesp", "cargo build -p aesp-node --bins, or set AESP_BINARY")
 }
 
-/// Finds a program of the same build: beside this one, or beside the folder that test programs lie in.
+/// Finds a program of the same build: beside this one, or in the profile's folder that a test program lies below.
 ///
 /// # Errors
 /// When it is not there, with `remedy`, the command that builds it.
 pub fn program_beside(name: &str, remedy: &str) -> anyhow::Result<PathBuf> {
     let own = env::current_exe().context("the place of this program is unknown")?;
-    let folders = [own.parent(), own.parent().and_then(Path::parent)];
-    let mut places = folders.into_iter().flatten().map(|folder| folder.join(name));
+    let profile = own.ancestors().find(|folder| folder.ends_with("build")).and_then(Path::parent);
+    let mut places = own.parent().into_iter().chain(profile).map(|folder| folder.join(name));
     places
         .find(|path| path.is_file())
         .with_context(|| format!("there is no {name} beside {}: run {remedy}", own.display()))

@@ -165,7 +165,7 @@ struct Key {
 
 impl Key {
     fn new() -> Result<Self, Error> {
-        let pair = KeyPair::generate().map_err(Error::internal)?;
+        let pair = KeyPair::generate_for(&rcgen::PKCS_ECDSA_P256_SHA256).map_err(Error::internal)?;
         let mut params = CertificateParams::default();
         params.distinguished_name = DistinguishedName::new();
         let request = params.serialize_request(&pair).map_err(Error::internal)?.der().to_vec();

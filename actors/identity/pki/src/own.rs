@@ -130,7 +130,8 @@ fn same(left: &[Name], right: &[Name]) -> bool {
 /// Has a certificate made for a new key, and puts both in the place of the old ones.
 async fn write(issuer: &dyn Issuer, wanted: &Wanted, file: &Path, now: Timestamp) -> Result<Issued, Failure> {
     let here = |why: String| Failure::new(Cause::Refused, why);
-    let key = KeyPair::generate().map_err(|error| here(format!("no key can be made: {error}")))?;
+    let key = KeyPair::generate_for(&rcgen::PKCS_ECDSA_P256_SHA256)
+        .map_err(|error| here(format!("no key can be made: {error}")))?;
     let order = Order {
         request: request(&key, &wanted.names).map_err(here)?,
         purpose: wanted.purpose,

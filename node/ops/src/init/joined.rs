@@ -44,7 +44,7 @@ impl NodeKey {
     /// # Errors
     /// When the cryptographic provider refuses.
     pub fn generate() -> Result<Self, rcgen::Error> {
-        Ok(Self(KeyPair::generate()?))
+        Ok(Self(KeyPair::generate_for(&rcgen::PKCS_ECDSA_P256_SHA256)?))
     }
 
     /// Returns a request for a certificate of this key, PKCS#10 in DER.

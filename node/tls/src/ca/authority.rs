@@ -57,7 +57,7 @@ pub struct Authority {
 impl Authority {
     /// Makes one in an existing folder that has none.
     pub fn create(folder: &Path, now: Timestamp, entropy: &Entropy) -> Result<Self, Error> {
-        let key = KeyPair::generate()?;
+        let key = KeyPair::generate_for(&rcgen::PKCS_ECDSA_P256_SHA256)?;
         let mut params = CertificateParams::default();
         params.distinguished_name.push(DnType::CommonName, "AESP development authority");
         params.is_ca = IsCa::Ca(BasicConstraints::Constrained(0));

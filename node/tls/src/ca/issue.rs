@@ -167,7 +167,7 @@ impl Authority {
     ) -> Result<Issued, Error> {
         let (params, identity) = describe(subject, TRUST_DOMAIN)?;
         let (params, serial) = self.dated(params, name, now, life);
-        let key = KeyPair::generate()?;
+        let key = KeyPair::generate_for(&rcgen::PKCS_ECDSA_P256_SHA256)?;
         let signed = params.signed_by(&key, self.issuer())?;
 
         let issued = Issued {
@@ -251,11 +251,23 @@ mod tests {
     }
 
     #[test]
+    fn the_authority_and_its_certificates_have_keys_on_p256() {
+        let folder = tempfile::tempdir().unwrap();
+        let now = SystemClock.now();
+        let authority = Authority::create(folder.path(), now, &Entropy::from_system()).unwrap();
+        let subject = Subject::node("n4", &[]);
+        let issued = authority.issue(&subject, "n4", folder.path(), now, Duration::from_secs(60)).unwrap();
+        let key = KeyPair::from_pem(&std::fs::read_to_string(issued.key).unwrap()).unwrap();
+        assert_eq!(key.algorithm(), &rcgen::PKCS_ECDSA_P256_SHA256);
+        assert_eq!(authority.issuer().key().algorithm(), &rcgen::PKCS_ECDSA_P256_SHA256);
+    }
+
+    #[test]
     fn only_the_key_of_a_request_is_trusted() {
         let folder = tempfile::tempdir().unwrap();
         let now = SystemClock.now();
         let authority = Authority::create(folder.path(), now, &Entropy::from_system()).unwrap();
-        let key = KeyPair::generate().unwrap();
+        let key = KeyPair::generate_for(&rcgen::PKCS_ECDSA_P256_SHA256).unwrap();
         let read = SigningRequest::read(&request(&key)).unwrap();
         let subject = Subject::node("n4", &["n4.example".to_owned()]);
         let signed = authority.sign(read, &subject, "corp.example", now, Duration::from_secs(60)).unwrap();
@@ -272,7 +284,7 @@ mod tests {
 
     #[test]
     fn a_request_without_its_key_is_none() {
-        let good = request(&KeyPair::generate().unwrap());
+        let good = request(&KeyPair::generate_for(&rcgen::PKCS_ECDSA_P256_SHA256).unwrap());
         let mut forged = good.clone();
         *forged.last_mut().unwrap() ^= 1;
         let cut = &good[..good.len() / 2];

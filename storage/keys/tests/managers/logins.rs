@@ -26,7 +26,7 @@ impl Authority {
     fn new() -> Self {
         let mut params = CertificateParams::new(Vec::new()).unwrap();
         params.is_ca = IsCa::Ca(BasicConstraints::Unconstrained);
-        let key = KeyPair::generate().unwrap();
+        let key = KeyPair::generate_for(&rcgen::PKCS_ECDSA_P256_SHA256).unwrap();
         let pem = params.self_signed(&key).unwrap().pem();
         Self { issuer: Issuer::new(params, key), pem }
     }
@@ -34,7 +34,7 @@ impl Authority {
     fn sign(&self, folder: &Path, name: &str, usage: ExtendedKeyUsagePurpose) -> Pki {
         let mut params = CertificateParams::new(vec!["localhost".into(), "127.0.0.1".into()]).unwrap();
         params.extended_key_usages = vec![usage];
-        let key = KeyPair::generate().unwrap();
+        let key = KeyPair::generate_for(&rcgen::PKCS_ECDSA_P256_SHA256).unwrap();
         let signed = params.signed_by(&key, &self.issuer).unwrap();
         let pki =
             Pki { certificate: folder.join(format!("{name}.pem")), key: folder.join(format!("{name}.key")) };
@@ -114,7 +114,7 @@ async fn a_node_logs_in_as_its_service_account() {
     }
     let bao = Bao::start().await.unwrap();
     bao.policy().await.unwrap();
-    let key = KeyPair::generate().unwrap();
+    let key = KeyPair::generate_for(&rcgen::PKCS_ECDSA_P256_SHA256).unwrap();
     let public = bao.folder().join("public.pem");
     let jwt_file = bao.folder().join("jwt");
     fs::write(&public, key.public_key_pem()).unwrap();

@@ -230,6 +230,8 @@ impl Target {
     ) -> Result<Arc<dyn ObjectStore>, Error> {
         let mut builder = GoogleCloudStorageBuilder::new()
             .with_bucket_name(bucket)
+            // Batches go to the JSON API, and an endpoint may serve only the XML API that all other requests use.
+            .with_disable_bulk_delete(true)
             .with_retry(self.retry())
             .with_client_options(client_options(headers))
             .with_http_connector(self.connector(endpoint)?);

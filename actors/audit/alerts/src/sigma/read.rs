@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use rsigma_parser::{CorrelationRule, SigmaRule, parse_sigma_yaml};
+use rsigma_parser::{CorrelationRule, SigmaCollection, SigmaRule, parse_sigma_yaml};
 use serde::Deserialize;
 use yaml_serde::{Mapping, Value};
 
@@ -41,13 +41,7 @@ pub(super) fn documents(yaml: &str) -> Result<(Vec<SigmaRule>, Vec<CorrelationRu
             return Err(format!("there are more than {DOCUMENTS} documents"));
         }
         let name = value["title"].as_str().map_or(format!("document {number}"), |title| format!("`{title}`"));
-        let parsed = checked(value).and_then(|text| {
-            let parsed = parse_sigma_yaml(&text).map_err(|error| error.to_string())?;
-            parsed
-                .into_result()
-                .map_err(|errors| errors.iter().map(ToString::to_string).collect::<Vec<_>>().join("; "))
-        });
-        let parsed = parsed.map_err(|why| format!("{name}: {why}"))?;
+        let parsed = parse(value).map_err(|why| format!("{name}: {why}"))?;
         rules.extend(parsed.rules);
         correlations.extend(parsed.correlations);
     }
@@ -55,6 +49,37 @@ pub(super) fn documents(yaml: &str) -> Result<(Vec<SigmaRule>, Vec<CorrelationRu
         return Err("there is no Sigma rule".into());
     }
     Ok((rules, correlations))
+}
+
+/// Parses one document. What the parser only warns of, such as an unknown level, is refused too.
+fn parse(mut document: Value) -> Result<SigmaCollection, String> {
+    check(&mut document)?;
+    let stand_ins = add_stand_ins(&mut document);
+    let text = yaml_serde::to_string(&document).map_err(|error| error.to_string())?;
+    let mut parsed = parse_sigma_yaml(&text).map_err(|error| error.to_string())?;
+    if !parsed.diagnostics.is_empty() {
+        return Err(parsed.diagnostics.iter().map(ToString::to_string).collect::<Vec<_>>().join("; "));
+    }
+    for rule in &mut parsed.rules {
+        rule.detection.named.retain(|name, _| !stand_ins.contains(name));
+    }
+    Ok(parsed)
+}
+
+/// Adds a selection named like each pattern with several `*` in the condition, and returns those names.
+/// The parser reads only one `*` as a wildcard, and refuses a pattern that matches nothing.
+fn add_stand_ins(document: &mut Value) -> BTreeSet<String> {
+    let Some(detection) = document.get_mut("detection").and_then(Value::as_mapping_mut) else {
+        return BTreeSet::new();
+    };
+    let conditions = detection.get("condition").into_iter().flat_map(items).filter_map(Value::as_str);
+    let words = conditions.flat_map(|text| text.split(|c: char| c.is_whitespace() || matches!(c, '(' | ')')));
+    let patterns = words.filter(|word| word.matches('*').count() > 1 && !detection.contains_key(word));
+    let names: BTreeSet<String> = patterns.map(str::to_owned).collect();
+    for name in &names {
+        detection.insert(name.as_str().into(), Mapping::from_iter([("tool".into(), "none".into())]).into());
+    }
+    names
 }
 
 /// Returns the names that follow `mark` at the start of a word: all anchors or aliases, and some ordinary text.
@@ -69,8 +94,8 @@ fn marked(yaml: &str, mark: char) -> BTreeSet<&str> {
         .collect()
 }
 
-/// Returns the text of a document that the parser reads as it is meant.
-fn checked(mut document: Value) -> Result<String, String> {
+/// Has the parser read a document as it is meant, or refuses it.
+fn check(document: &mut Value) -> Result<(), String> {
     if let Some(key) = ["action", "filter"].into_iter().find(|key| document.get(key).is_some()) {
         return Err(format!("documents with `{key}` are not supported: write each rule out"));
     }
@@ -99,7 +124,7 @@ fn checked(mut document: Value) -> Result<String, String> {
             return Err("a selection is nested too deeply: a field takes a value or a list of values".into());
         }
     }
-    yaml_serde::to_string(&document).map_err(|error| error.to_string())
+    Ok(())
 }
 
 fn check_correlation(correlation: &mut Mapping) -> Result<(), String> {
@@ -122,7 +147,7 @@ fn check_correlation(correlation: &mut Mapping) -> Result<(), String> {
             }
         }
         Some(_) => return Err("a `condition` that is an expression is not supported".into()),
-        // The specification asks for all of the rules here; the parser's default is one.
+        // The specification asks for all of the rules here; the parser counts a repeated one once.
         None if temporal => {
             let all = correlation.get("rules").map_or(0, |rules| items(rules).len());
             correlation.insert("condition".into(), Mapping::from_iter([("gte".into(), all.into())]).into());

@@ -172,10 +172,11 @@ fn what_cannot_be_expressed_is_refused_with_its_cause() {
         (selection("{source_ip|cidr: 10.0.0.0/8}"), "`cidr`"),
         (selection("{tool|base64: a}"), "`base64`"),
         (selection("{tool|re: '(?!a)'}"), "look-around"),
-        (selection("{tool|re: 'a)(b'}"), "unopened group"),
-        (condition("t"), "no selection `t`"),
+        (selection("{tool|re: 'a)(b'}"), "invalid regular expression"),
+        (condition("t"), "unknown detection identifier 't'"),
         (condition("[]"), "empty"),
-        (condition("1 of t*"), "matches no selection"),
+        (condition("1 of t*"), "matches no detection"),
+        (condition("1 of *t*"), "matches no selection"),
         (condition("2 of them"), "`2 of`"),
         (condition("s | count() > 5"), "`R`"),
         (condition("s, timeframe: 5m"), "`timeframe`"),
@@ -188,13 +189,17 @@ fn what_cannot_be_expressed_is_refused_with_its_cause() {
         (counting("condition: {gte: 3}, aliases: {}"), "`aliases`"),
         (counting("condition: {gte: 3}").replace("5m", "60d"), "`window`"),
         (correlation("type: value_sum, rules: [r], condition: {gte: 3, field: tool}"), "`value_sum`"),
-        (correlation("type: value_count, rules: [r], condition: {gte: 3}"), "one `field`"),
+        (correlation("type: value_count, rules: [r], condition: {gte: 3}"), "requires 'field'"),
+        (
+            correlation("type: value_count, rules: [r], condition: {gte: 3, field: [tool, principal]}"),
+            "one `field`",
+        ),
         (correlation("type: temporal, rules: [r, r], condition: {gte: 1}"), "all of the rules"),
         (correlation("type: temporal, rules: [r], condition: not r"), "expression"),
         (correlation("type: temporal, rules: [r, c]"), "chains"),
         (correlation("type: temporal, rules: [q]"), "no rule `q`"),
     ] {
-        let error = import(&yaml).unwrap_err();
+        let error = import(&yaml).expect_err(&yaml);
         assert!(error.contains(why), "{yaml}: {error}");
     }
 }

@@ -33,7 +33,8 @@ pub(crate) struct World {
 /// Returns the worker of the same build.
 fn worker() -> PathBuf {
     let own = std::env::current_exe().unwrap();
-    let worker = own.ancestors().nth(2).unwrap().join("aesp-saml");
+    let worker =
+        own.ancestors().find(|folder| folder.ends_with("build")).unwrap().with_file_name("aesp-saml");
     assert!(worker.is_file(), "there is no {}: run cargo build --bins", worker.display());
     worker
 }
