@@ -81,7 +81,7 @@ export const json = async (response) => parse(await response.text());
 export async function* events(response) {
   const reader = response.body?.pipeThrough(new TextDecoderStream()).getReader();
   const broken = new Problem({ status: 0, detail: "the connection broke off", next: "try again" });
-  for (let rest = ""; ; ) {
+  for (let rest = ""; ;) {
     const part = await reader?.read().catch(() => undefined);
     if (!part || part.done) throw broken;
     const blocks = part.value.split("\n\n");

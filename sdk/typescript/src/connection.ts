@@ -1,6 +1,7 @@
 /** Connections to nodes: one at a time, to whichever answered last. */
 
-import { connect, type TLSSocket } from "node:tls";
+import { isIP } from "node:net";
+import { checkServerIdentity, connect, type PeerCertificate, type SecureContext, type TLSSocket } from "node:tls";
 import {
   create,
   type DescMessage,
@@ -56,7 +57,7 @@ export class Connection {
     const until = Date.now() + limitMs;
     const context = tls.context();
     await greet(connect({ ...endpointOptions(endpoint), secureContext: context, ALPNProtocols: ["h2"] }), endpoint, limitMs);
-    const channel = new Channel(endpoint.authority, credentials.createFromSecureContext(context), OPTIONS);
+    const channel = channelTo(endpoint, context);
     return new Promise((resolve, reject) => {
       channel.waitForReady(until, (error) => {
         if (!error) return resolve(new Connection(endpoint, channel));
@@ -132,9 +133,16 @@ function headers(token: string | undefined, traceparent: string | undefined): Me
   return metadata;
 }
 
+/** gRPC sends the host as the server's name, which Node.js refuses for an address. The certificate is still compared with the host. */
+function channelTo({ authority, host }: Endpoint, context: SecureContext): Channel {
+  const verification = { checkServerIdentity: (_: string, certificate: PeerCertificate) => checkServerIdentity(host, certificate) };
+  const options = isIP(host) ? { ...OPTIONS, "grpc.ssl_target_name_override": "ip-address.invalid" } : OPTIONS;
+  return new Channel(authority, credentials.createFromSecureContext(context, verification), options);
+}
+
 function endpointOptions({ host, port }: Endpoint) {
   // An address has no place in the server name indication (RFC 6066, 3); the certificate is compared with the host all the same.
-  return { host, port, ...(/^[\d.]+$|:/.test(host) ? {} : { servername: host }) };
+  return { host, port, ...(isIP(host) ? {} : { servername: host }) };
 }
 
 /**

@@ -125,7 +125,7 @@ export class Stub {
 
   async runtime(): Promise<Peer> {
     const { value } = await this.#arrivals.next();
-    return value[0] as Peer;
+    return value?.[0] as Peer;
   }
 
   #unary(method: DescMethod, key: string, answer: (request: Record<string, unknown>) => unknown): void {

@@ -27,7 +27,7 @@ async function find(id) {
   // An id begins with the time at which it was made, shortly before the event's own.
   const [at, made] = [Number(param("at")), Number.parseInt(idHex(id).slice(0, 12), 16)];
   const window = at ? { start_ms: at, end_ms: at + 1 } : { start_ms: made - 1000, end_ms: made + 2 * MINUTE };
-  for (let cursor = ""; window.start_ms > 0; ) {
+  for (let cursor = ""; window.start_ms > 0;) {
     const page = await api("GET /v1/audit/events", { ...window, limit: 1000, cursor });
     const event = page.events.find((event) => event.event_id === id);
     if (event || !page.next_cursor) return event;

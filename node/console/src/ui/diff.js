@@ -21,7 +21,7 @@ export function compare(old, next) {
   }
   /** @type {Array<[string, string]>} */
   const lines = [];
-  for (let [i, j] = [0, 0]; i < old.length || j < next.length; ) {
+  for (let [i, j] = [0, 0]; i < old.length || j < next.length;) {
     const sign = old[i] === next[j] ? " " : i < old.length && at(i + 1, j) >= at(i, j + 1) ? "-" : "+";
     lines.push([sign, (sign === "+" ? next[j] : old[i]) ?? ""]);
     if (sign !== "+") i++;
