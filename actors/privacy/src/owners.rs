@@ -7,6 +7,7 @@
 //! All this is a guess, which is good enough to erase by. An export relies only on [`Link::Certain`].
 
 mod asked;
+mod bodies;
 mod changes;
 mod conflicts;
 mod covers;
@@ -159,6 +160,7 @@ impl Owners {
             entries::link(&mut owners.values, &parties);
             nested::link(&mut owners.values, &parties);
             owners.shared = shared::link(&mut owners.values, &parties);
+            bodies::link(&mut owners.values, raw, &parties, &owners.shared);
             events::link(&mut owners.values, raw, &parties);
             mails::link(&mut owners.values, raw, &parties);
             log_lines::link(&mut owners.values, raw, &parties);

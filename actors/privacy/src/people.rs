@@ -4,6 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use aesp_proto::{Error, ErrorCode, PrincipalId, SessionId, TenantId};
 use aesp_storage::{Store, Transaction, encode};
+use aesp_values::places::names_firm;
 
 use crate::{owners::NAME_PARTS, subject::sessions_of, tokens};
 
@@ -220,6 +221,10 @@ async fn read_records(
         record.has_address |= row.data_type == "EMAIL_ADDRESS";
         record.has_own_address |= row.data_type == "EMAIL_ADDRESS" && row.certain > 0;
         record.is_readable |= value.is_some();
+        // Her invoices may name her firm as the customer.
+        if is_name(&row.data_type) && value.as_deref().is_some_and(names_firm) {
+            continue;
+        }
         if is_name(&row.data_type) {
             record.names.extend(value.as_deref().map(str::to_lowercase));
         }

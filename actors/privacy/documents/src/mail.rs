@@ -120,7 +120,7 @@ fn header<'t>(text: &'t str, line: &Line) -> Option<Header<'t>> {
 fn lists_mailboxes(name: &str) -> bool {
     let suffix = name.rsplit_once('-').map(|(_, suffix)| suffix);
     ADDRESS_HEADERS.iter().any(|known| known.eq_ignore_ascii_case(name))
-        || matches!(suffix, Some("by" | "By" | "to" | "To"))
+        || (matches!(suffix, Some("by" | "By" | "to" | "To")) && !name.eq_ignore_ascii_case("in-reply-to"))
 }
 
 /// Returns whether a line continues the header that begins with `first` and so far ends at `end`.

@@ -5,7 +5,7 @@ use std::net::Ipv6Addr;
 use aesp_data_types::rule::is_among;
 use aesp_decode::words::{begins_word, is_letter_at, run_end, run_start};
 use aesp_records::Escapes;
-use aesp_values::{masks::is_masked, plausible};
+use aesp_values::{masks::is_masked, message_ids, plausible};
 
 use crate::{
     hit::{Basis, Hit},
@@ -75,6 +75,20 @@ impl Scan<'_, '_> {
         if bytes[..start].ends_with(b" <") {
             self.display_name(start - 2);
         }
+    }
+
+    /// Drops the ids of mails, but for an address in them. `name` is the text's key.
+    pub(crate) fn drop_message_ids(&mut self, name: &str) {
+        let text = self.text;
+        let mail = &self.rules.builtin.mail;
+        self.hits.retain_mut(|hit| {
+            if hit.data_type != mail || !message_ids::is_id(text, hit.start..hit.end, name) {
+                return true;
+            }
+            let address = message_ids::address_in(&text[hit.start..hit.end]);
+            hit.start += address.unwrap_or(0);
+            address.is_some()
+        });
     }
 
     /// Looks at the name in `Ada Byron <ada@example.org>`, which ends at an offset.

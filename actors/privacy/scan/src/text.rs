@@ -116,6 +116,7 @@ impl<'d, 't> Scan<'d, 't> {
             }
             if !self.hits.is_empty() {
                 self.drop_serials(key.role);
+                self.drop_message_ids(name);
             }
         }
         match &self.rules.tenant {

@@ -4,10 +4,10 @@ use std::collections::HashMap;
 
 use aesp_detect::Finding;
 use aesp_proto::PrincipalId;
-use aesp_values::mailbox::is_role_address;
 
 use super::{
-    FindingKey, MAX_OF_ONE, Member, Ownership, Party, asked::add_doubtful, is_address, sole::is_new,
+    FindingKey, MAX_OF_ONE, Member, Ownership, Party, asked::add_doubtful, is_address, is_of_function,
+    sole::is_new,
 };
 
 /// How far before an address the beginning of its line is sought.
@@ -23,7 +23,8 @@ struct Mail<'a> {
     /// That of the string that has it.
     pointer: &'a str,
     participants: Vec<PrincipalId>,
-    names: Vec<&'a str>,
+    /// Each name of the headers, with the addresses beside it.
+    names: Vec<(&'a str, Vec<PrincipalId>)>,
     body: Vec<Member<'a>>,
 }
 
@@ -90,15 +91,25 @@ fn is_name(member: &Member<'_>) -> bool {
     member.finding.data_type.name == "PERSON"
 }
 
+/// Returns a party's addresses, but for those such as `support@`.
+fn addresses(party: &Party<'_>) -> Vec<PrincipalId> {
+    let is_personal = |member: &&Member<'_>| is_address(member.finding) && !is_of_function(member.finding);
+    party
+        .members
+        .iter()
+        .filter(is_personal)
+        .filter_map(|member| member.identifier)
+        .take(MAX_OF_ONE + 1)
+        .collect()
+}
+
 impl<'a> Mail<'a> {
     fn add_header(&mut self, party: &Party<'a>) {
-        for member in &party.members {
-            if is_name(member) {
-                self.names.push(&member.finding.value);
-            } else if is_address(member.finding) && !is_role_address(&member.finding.value) {
-                self.participants.extend(member.identifier);
-            }
+        let addresses = addresses(party);
+        for name in party.members.iter().filter(|member| is_name(member)) {
+            self.names.push((&name.finding.value, addresses.clone()));
         }
+        self.participants.extend(addresses);
     }
 
     fn link(self, values: &mut HashMap<FindingKey, Ownership>, raw: &[u8]) {
@@ -106,13 +117,19 @@ impl<'a> Mail<'a> {
             return;
         }
         let is_known =
-            |word: &str| self.names.iter().any(|name| name.split([' ', ',']).any(|own| own == word));
+            |word: &str| self.names.iter().any(|(name, _)| name.split([' ', ',']).any(|own| own == word));
         let mut names = self.body.iter().filter(|member| is_name(member) && !is_greeted(raw, member.finding));
         if !names.all(|name| name.finding.value.split(' ').all(is_known)) {
             return;
         }
-        for member in self.body.iter().filter(|member| is_new(member) && !is_name(member)) {
-            add_doubtful(values.entry(FindingKey::of(member.finding)).or_default(), &self.participants);
+        for member in self.body.iter().filter(|member| is_new(member)) {
+            let bearer = self.names.iter().find(|(name, _)| *name == member.finding.value);
+            let subjects = match bearer {
+                Some((_, addresses)) => addresses,
+                None if is_name(member) => continue,
+                None => &self.participants,
+            };
+            add_doubtful(values.entry(FindingKey::of(member.finding)).or_default(), subjects);
         }
     }
 }

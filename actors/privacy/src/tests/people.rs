@@ -672,3 +672,16 @@ async fn a_name_beside_two_roles_is_reviewed_whatever_the_key_of_its_number() {
     let export = fixture.exported(&payment, ADA, false).await.to_string();
     assert!(export.contains("Byron") && export.contains(PHONE) && !export.contains("tom@"), "{export}");
 }
+
+#[tokio::test]
+async fn her_firm_on_an_invoice_is_no_second_person() {
+    for (customer, is_one) in
+        [("Fern Logistics BV", true), ("Blue Heron Studios", true), ("Piet Haverkorn", false)]
+    {
+        let fixture = Fixture::new().await;
+        fixture.tokenized(SESSION, &json!({ "first_name": "Ada", "last_name": "Byron", "email": ADA })).await;
+        fixture.tokenized(SESSION, &json!({ "customer_name": customer, "customer_email": ADA })).await;
+        let checked = check_one_person(&fixture.store, TENANT, fixture.subject(ADA).await, ADA).await;
+        assert_eq!(checked.is_ok(), is_one, "{customer}");
+    }
+}

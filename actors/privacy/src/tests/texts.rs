@@ -15,6 +15,11 @@ async fn each_mail_ticket_card_and_line_of_a_log_is_its_own_persons() {
         "/mail/a.eml:\nFrom: NAME <MAIL>\nTo: support@shop.example\nSubject: order\n\nHi, my phone is PHONE.\n\nNAME\n\n\n---\n",
         "From: NAME <MAIL>\nTo: support@shop.example\nSubject: order\n\nHi, my phone is PHONE.\n\nBest regards,\nNAME\n\n",
         "From MAIL Mon Jan  4 10:00:00 2027\nFrom: NAME <MAIL>\nTo: support@shop.example\n\nHi Dana,\n\nmy phone is PHONE.\nDate of birth: DAY\n\n-- \nNAME\n\n",
+        "/mail/a.eml:\nReturn-Path: <MAIL>\nFrom: NAME <MAIL>\nTo: support@shop.example\nSubject: order\nMessage-ID: <CAF3x9e@mail.example>\n\
+         In-Reply-To: <abc1@shop.example>\nReferences: <abc0@mail.example> <abc1@shop.example>\n\nHello,\n\nNAME\nPHONE\n\n---\n",
+        "From: NAME <MAIL>\nTo: support@shop.example\nSubject: order\nMessage-ID: <CAF3x9e@mail.example>\n\nCall PHONE.\n\nThanks,\nNAME\n\n",
+        r#"{"description":"Call PHONE.\n\nKind regards\nNAME","from":{"address":"MAIL","name":"NAME"},"to":{"address":"support@shop.example"}} "#,
+        r#"{"body":"Born DAY.\nThanks,\nNAME\nPHONE","via":{"from":{"address":"MAIL","name":"NAME"},"to":{"address":"support@shop.example"}}} "#,
         "Ticket 1\nRequester: NAME <MAIL>\nAssignee: Dana Fox <dana@shop.example>\n\nMy phone is PHONE.\n\n",
         "teacher_name,teacher_email,phone,dob,school_email\nNAME,MAIL,PHONE,DAY,office@school.example\n\n",
         "doctor_name,doctor_email,phone,dob\nNAME,MAIL,PHONE,DAY\n\n",

@@ -231,3 +231,18 @@ async fn a_patient_who_is_insured_herself_is_erased_below_her_next_of_kin() {
         NK1|1|Coordes^Wiard|SPO||4155550178\nIN1|1|X||||||||||||||Claassen^Talea|SEL|19430304\n";
     assert_eq!(left_after_her_erasure(message).await, ["4155550178", "Coordes", "Wiard"]);
 }
+
+#[tokio::test]
+async fn a_number_in_a_note_about_a_customer_is_not_its_authors() {
+    let note = format!("Her new number is {PHONE}");
+    for text in [
+        r#"[{"customer_id":1,"note":"NOTE","author":"dana@shop.example"}]"#,
+        "[{'customerId': 1, 'author': 'dana@shop.example', 'note': 'NOTE'}]",
+        "customer_id,note,author\n1,NOTE,dana@shop.example\n",
+    ] {
+        let fixture = Fixture::new().await;
+        fixture.tokenized(SESSION, &json!({ "text": text.replace("NOTE", &note) })).await;
+        fixture.tokenized(SESSION, &json!({ "id": 1, "email": ADA })).await;
+        assert_eq!(fixture.erase(ADA).await.unwrap().still_reversible, [unlinked("PHONE_NUMBER", 1)]);
+    }
+}

@@ -2,7 +2,7 @@
 //!
 //! | values | modules |
 //! |---|---|
-//! | identifiers | [`checksums`], [`dates`], [`phones`], [`versions`], and [`plausible`] for all that has no check digit |
+//! | identifiers | [`checksums`], [`dates`], [`message_ids`], [`phones`], [`versions`], and [`plausible`] for all that has no check digit |
 //! | names | [`names`], [`couples`], [`declensions`], [`given_names`], [`honorifics`], [`mailbox`], [`named_lines`], [`nearby_names`], [`speakers`]; [`places`], [`things`] and [`everyday`] for those of no person |
 //! | layouts | [`margins`], [`lists`], [`file_names`] |
 //! | keys | [`key_words`], [`key_nouns`], [`languages`] |
@@ -38,6 +38,7 @@ pub mod mailbox;
 pub mod margins;
 pub mod masks;
 pub mod mentions;
+pub mod message_ids;
 pub mod named_lines;
 pub mod names;
 pub mod nearby_names;

@@ -14,7 +14,10 @@ const GREETINGS: [&str; 13] = [
     "Dear", "Hi", "Hello", "Hey", "Hallo", "Liebe", "Lieber", "Sehr geehrte", "Sehr geehrter", "Guten Tag", "Bonjour", "Cher", "Chère",
 ];
 #[rustfmt::skip]
-const CLOSINGS: [&str; 25] = [
+const CLOSINGS: [&str; 49] = [
+    "thanks", "many thanks", "thank you", "thanks again", "thanks in advance", "thanks and regards", "thanks & regards", "best", "all the best",
+    "cheers", "warmly", "with kind regards", "with best wishes", "sincerely yours", "respectfully", "br", "gruß", "grüße", "vielen dank", "mfg",
+    "groeten", "merci", "saludos", "un saludo",
     "regards", "kind regards", "best regards", "warm regards", "best wishes", "sincerely", "yours sincerely", "yours faithfully", "yours truly",
     "mit freundlichen grüßen", "freundliche grüße", "viele grüße", "cordialement", "met vriendelijke groet",
     "beste grüße", "liebe grüße", "herzliche grüße", "bien cordialement", "met vriendelijke groeten", "cordiali saluti", "distinti saluti",
@@ -60,9 +63,7 @@ pub fn names(text: &str) -> Vec<Range<usize>> {
         if above.is_empty() || (above.starts_with('#') && above.trim_start_matches('#').starts_with(' ')) {
             found.extend(in_header(whole).into_iter().map(span_of));
         }
-        if name.is_some() && is_closing(above) {
-            found.extend(name.map(span_of));
-        }
+        found.extend(signer(above, line, name).map(span_of));
         if item.len() < line.len() || whole.starts_with("- ") || name == Some(line) {
             list.is_headed |=
                 list.items == 0 && is_among(&LIST_HEADINGS, above.trim_matches(['#', '*', ':', ' ']));
@@ -120,7 +121,30 @@ pub fn is_greeting(word: &str) -> bool {
 
 /// Returns whether a line is one such as `Kind regards,`.
 pub fn is_closing(line: &str) -> bool {
-    is_among(&CLOSINGS, line.trim_end_matches([',', '.']))
+    is_among(&CLOSINGS, line.trim_end_matches([',', '.', '!']))
+}
+
+/// Returns the name below a closing, or after one in its line. `name` is the full name that the line begins with.
+fn signer<'t>(above: &str, line: &'t str, name: Option<&'t str>) -> Option<&'t str> {
+    let is_given_name = |word: &str| {
+        word.starts_with(char::is_uppercase)
+            && word.chars().all(char::is_alphabetic)
+            && has_given_name(word)
+            && everyday::is_distinctive(word)
+    };
+    // The text may end with the quote of its cell.
+    let own = |line: &'t str| line.split('"').next().unwrap_or(line);
+    let full_name = |line: &'t str| leading_person(own(line)).filter(|name| !has_stand_in(name));
+    let given_name = |line: &'t str| Some(own(line)).filter(|word| is_given_name(word));
+    if is_closing(above) {
+        return name.or_else(|| full_name(line)).or_else(|| given_name(line));
+    }
+    let (closing, rest) = line.split_once(", ")?;
+    if !is_closing(closing) {
+        return None;
+    }
+    let rest = rest.trim_end_matches(['.', '!']);
+    full_name(rest).filter(|name| *name == own(rest)).or_else(|| given_name(rest))
 }
 
 /// Returns what follows the greeting that a text begins with.

@@ -5,7 +5,7 @@ use std::sync::LazyLock;
 use aesp_records::is_among;
 use ahash::AHashSet;
 
-use crate::{everyday, patterns::list, things};
+use crate::{everyday, given_names::has_given_name, patterns::list, things};
 
 /// Words that are common surnames, such as `Hall`, `Park` and `Church`, are left out.
 const WORDS: &str = "shop|shops|store|stores|market|supermarket|mart|mall|outlet|boutique|bakery|butchers|grocery|groceries|deli|pharmacy|\
@@ -29,7 +29,19 @@ const FIRST_WORDS: [&str; 33] = [
     "st.", "fort", "port", "lake", "mount", "grand", "royal", "golden", "blue", "green", "red", "little", "big", "best", "main",
 ];
 
+#[rustfmt::skip]
+const LEGAL_FORMS: [&str; 19] = [
+    "inc", "llc", "ltd", "limited", "llp", "plc", "corp", "gmbh", "ag", "ug", "kg", "bv", "nv", "sarl", "sas", "srl", "aps", "oy", "pty",
+];
+
 static KNOWN: LazyLock<AHashSet<&str>> = LazyLock::new(|| list(WORDS).collect());
+
+/// Returns whether a name is plainly a firm's: it ends with a legal form, or with a word of a business and has no common given name.
+pub fn names_firm(value: &str) -> bool {
+    let Some((_, last)) = value.rsplit_once(' ') else { return false };
+    let last = last.replace('.', "").to_lowercase();
+    is_among(&LEGAL_FORMS, &last) || (KNOWN.contains(last.as_str()) && !has_given_name(value))
+}
 
 /// Returns whether capitalised words rather name a business, a place or a thing: `Corner Bakery`, `Rosa's`, `San Remo`.
 pub fn names_place(value: &str) -> bool {

@@ -206,7 +206,8 @@ impl Hold {
                 let hold = retention.place_legal_hold(request).await?;
                 if is_on_subject {
                     ctx.console.note(
-                        "The hold keeps whole results. Other people in them can still be erased, but those results stay until it is released.",
+                        "The hold keeps whole results. Other people in them can still be erased, but those results stay until it is released. \
+                         It keeps only sessions in which the identifier is found, so none while the privacy mode is OFF.",
                     )?;
                 }
                 ctx.show("LegalHold", hold)

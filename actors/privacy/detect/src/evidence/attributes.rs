@@ -4,12 +4,12 @@ use std::sync::LazyLock;
 
 use aesp_data_types::{
     keys::trie::{Trie, is_separator},
-    rule::list,
+    rule::{is_among, list},
 };
 
 use super::scope::{
     COUNTED, HOLDS_NAMES, HOLDS_PLACES, IN_DEPARTMENT, IN_SHOP, OF_ACCOUNT, OF_OBJECT, OF_PERSON, OF_PLACE,
-    OF_SALE,
+    OF_SALE, REFERS_TO_PERSON,
 };
 
 /// These count at the end of any name: `annual_salary`.
@@ -38,6 +38,9 @@ const PLACE_CONTAINERS: &str = "office|offices|branch|branches|site|sites|venue|
     schools|hospital|hospitals|clinic|clinics|station|stations|buildings|facilities|outlets|suppliers|hosts|servers|cities";
 const NAME_CONTAINERS: &str = "previous names|former names|prior names|other names|alternate names|alternative names|aliases|also known as|\
     children|kids|dependents|dependants|siblings|parents|relatives|grandchildren";
+/// Whom a record is about that has their id.
+const SUBJECTS: [&str; 8] =
+    ["customer", "client", "patient", "contact", "lead", "candidate", "applicant", "student"];
 /// Beside the bits that a word shows.
 const IS_ENDING: u32 = 1;
 
@@ -64,7 +67,9 @@ static TRIE: LazyLock<Trie> = LazyLock::new(|| {
 pub(super) fn shown_by(name: &str) -> u32 {
     // `Salary (EUR)`
     let noted = name.strip_suffix(')').and_then(|rest| rest.rsplit_once('('));
-    let name = noted.map_or(name, |(name, _)| name).as_bytes();
+    let name = noted.map_or(name, |(name, _)| name);
+    let refers = if refers_to_person(name) { REFERS_TO_PERSON } else { 0 };
+    let name = name.as_bytes();
     // Beside these, `mobile` and `phone` are kinds of devices.
     let mut shows = if [&b"desktop"[..], b"tablet"].iter().any(|device| name.eq_ignore_ascii_case(device)) {
         COUNTED
@@ -77,7 +82,12 @@ pub(super) fn shown_by(name: &str) -> u32 {
             shows = bits & !IS_ENDING;
         }
     });
-    shows
+    shows | refers
+}
+
+fn refers_to_person(name: &str) -> bool {
+    let owner = ["id", "Id", "ID"].iter().find_map(|id| name.strip_suffix(id));
+    owner.is_some_and(|owner| is_among(&SUBJECTS, owner.trim_end_matches(['_', '-', ' '])))
 }
 
 /// Returns whether what a record shows describes a person.

@@ -77,6 +77,8 @@ pub(super) const PERSONAL_NULL: u32 = 1 << 21;
 pub(super) const COUNTED: u32 = 1 << 22;
 /// A name under a key such as `last`, which is one only beside its other half.
 pub(super) const HALF_NAMED: u32 = 1 << 23;
+/// A member such as `customer_id`, which says whom a note is about.
+pub(super) const REFERS_TO_PERSON: u32 = 1 << 24;
 /// What a wrapper passes on.
 const ABOUT_PERSON: u32 = PERSONAL | NAMES_PERSON | ADDRESS | PERSONAL_KEY | NAMED | BORN;
 

@@ -18,6 +18,9 @@ const ACTORS: [&str; 20] = [
     "commenter", "writer", "modifier", "principal", "rep",
 ];
 
+/// Who wrote a note about somebody else.
+const WRITERS: [&str; 6] = ["author", "author_email", "authoremail", "writer", "editor", "rep"];
+
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Relation {
     None,
@@ -51,9 +54,11 @@ impl Relation {
     }
 
     /// Returns the relation of a member with one value, if it needs a part of its own.
-    pub(crate) fn of_value(self, name: &str) -> Option<Self> {
+    /// `is_about_another` says that its record has the id of somebody such as a customer.
+    pub(crate) fn of_value(self, name: &str, is_about_another: bool) -> Option<Self> {
         match self {
             Self::ThirdParty => Some(self),
+            _ if is_about_another && is_among(&WRITERS, name) => Some(Self::ThirdParty),
             _ => is_among(&ACTORS, name).then_some(Self::Actor),
         }
     }

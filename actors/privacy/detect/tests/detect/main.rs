@@ -92,6 +92,7 @@ mod split_keys;
 mod split_lines;
 mod statement_logs;
 mod structures;
+mod support_mail;
 mod supporters;
 mod tenants;
 mod texts_in_cells;

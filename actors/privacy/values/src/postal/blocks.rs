@@ -232,7 +232,11 @@ pub fn addressed_blocks_in_html(text: &str) -> Vec<AddressedBlock> {
 /// A name that may be a firm's needs both a street and a postcode. A year before a word reads as the latter.
 fn is_addressed(name: &str, lines: &[&str], below: &str) -> bool {
     let has_title = name.split(' ').next().is_some_and(names::is_title);
-    let has_both = lines.iter().any(|line| has_street_and_town(line));
+    let is_street_above_town = |[street, town]: &[&str; 2]| {
+        (is_house(street) || ends_with_house(street)) && TOWN.is_match(town.as_bytes()) && !may_be_year(town)
+    };
+    let has_both =
+        lines.iter().any(|line| has_street_and_town(line)) || lines.array_windows().any(is_street_above_town);
     let has_street = has_both || lines.iter().any(|line| is_address(line));
     let has_town = has_both || lines.iter().any(|line| TOWN.is_match(line.as_bytes()));
     let is_person =
@@ -240,6 +244,12 @@ fn is_addressed(name: &str, lines: &[&str], below: &str) -> bool {
     let has_parts = lines.len() > 1 || lines.iter().any(|line| line.matches(',').count() > 1);
     let is_address = (has_street && (has_town || is_person)) || (has_town && is_person && has_parts);
     is_address && (has_title || !places::names_place(name))
+}
+
+/// Returns whether a line reads like `2024 March`. A Dutch postcode has two capitals after such a number.
+fn may_be_year(line: &str) -> bool {
+    let Some((number, rest)) = line.split_once(' ') else { return false };
+    matches!(number.parse(), Ok(1900..2100_u32)) && !rest.chars().take(2).all(char::is_uppercase)
 }
 
 /// Returns whether one of the next lines of a paragraph has a label that no firm has.

@@ -9,8 +9,8 @@ use aesp_data_types::{
 use aesp_decode::json::{Extent, Leaf, Member, Shape};
 
 use super::{
-    ABOUT_PERSON, BORN, Holds, NAMED, NAMES_PERSON, Outline, PERSON_TYPE, PERSONAL, PERSONAL_NULL, Scope,
-    Source, flattened, is_attribute,
+    ABOUT_PERSON, BORN, Holds, NAMED, NAMES_PERSON, Outline, PERSON_TYPE, PERSONAL, PERSONAL_NULL,
+    REFERS_TO_PERSON, Scope, Source, flattened, is_attribute,
 };
 use crate::{
     Place,
@@ -183,7 +183,8 @@ impl<'d> Evidence<'d> {
             Relation::of(&self.detector.rules.keys, scope.key, name, is_list)
         };
         if member.shape == Shape::Scalar && scope.position.is_none() && !is_list {
-            let Some(of_value) = relation.of_value(name) else { return };
+            let is_about_another = outer.shows & REFERS_TO_PERSON != 0;
+            let Some(of_value) = relation.of_value(name, is_about_another) else { return };
             relation = of_value;
         }
         let mut position = if scope.is_wrapper() { None } else { scope.position };
