@@ -70,11 +70,21 @@ impl Scan<'_, '_> {
             return;
         }
         let is_whole = end == bytes.len() && is_local_part(&self.text[..sign]);
-        let start = if is_whole { 0 } else { start };
+        let start = if is_whole { 0 } else { self.bounce_address(start, end).unwrap_or(start) };
         self.hits.push(Hit::new(start, end, &self.rules.builtin.mail, 0.95, Basis::Form));
         if bytes[..start].ends_with(b" <") {
             self.display_name(start - 2);
         }
+    }
+
+    /// Returns where an address in brackets begins that has another in it, as those for bounces do: `<bounce-ada=example.org@example.net>`.
+    fn bounce_address(&self, start: usize, end: usize) -> Option<usize> {
+        if !self.bytes[..start].ends_with(b"=") || !self.bytes[end..].starts_with(b">") {
+            return None;
+        }
+        let is_local = |byte: u8| byte.is_ascii_alphanumeric() || b".-_+=".contains(&byte);
+        let first = run_start(self.bytes, start, LOCAL_BYTES, is_local);
+        self.bytes[..first].ends_with(b"<").then_some(first)
     }
 
     /// Drops the ids of mails, but for an address in them. `name` is the text's key.

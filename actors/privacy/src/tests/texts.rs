@@ -20,6 +20,12 @@ async fn each_mail_ticket_card_and_line_of_a_log_is_its_own_persons() {
         "From: NAME <MAIL>\nTo: support@shop.example\nSubject: order\nMessage-ID: <CAF3x9e@mail.example>\n\nCall PHONE.\n\nThanks,\nNAME\n\n",
         r#"{"description":"Call PHONE.\n\nKind regards\nNAME","from":{"address":"MAIL","name":"NAME"},"to":{"address":"support@shop.example"}} "#,
         r#"{"body":"Born DAY.\nThanks,\nNAME\nPHONE","via":{"from":{"address":"MAIL","name":"NAME"},"to":{"address":"support@shop.example"}}} "#,
+        "From: NAME <MAIL>\nTo: support@shop.example\n\nMy number is PHONE. Please copy gwen@shop.example.\nDate of birth: DAY\n\n",
+        "From: NAME <MAIL>\nTo: support@shop.example\n\nCall me on PHONE.\nCall me on PHONE. Copy gwen@shop.example.\n\n",
+        "From: NAME <MAIL>\nTo: support@shop.example\n\nCall PHONE.\n\n<div>Call PHONE.</div><div>On Mon, 4 Jan 2027, Gwen Tregarthen \
+         &lt;<a href=\"mailto:gwen@shop.example\">gwen@shop.example</a>&gt; wrote:</div>\n\n",
+        "From: Gwen Tregarthen <gwen@shop.example>\nTo: NAME <MAIL>\n\nKind regards,\nGwen Tregarthen\n\n\
+         On Mon, 4 Jan 2027 at 09:14, NAME <MAIL> wrote:\n> Call me on PHONE.\n\n",
         "Ticket 1\nRequester: NAME <MAIL>\nAssignee: Dana Fox <dana@shop.example>\n\nMy phone is PHONE.\n\n",
         "teacher_name,teacher_email,phone,dob,school_email\nNAME,MAIL,PHONE,DAY,office@school.example\n\n",
         "doctor_name,doctor_email,phone,dob\nNAME,MAIL,PHONE,DAY\n\n",

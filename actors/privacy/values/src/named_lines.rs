@@ -136,7 +136,7 @@ fn signer<'t>(above: &str, line: &'t str, name: Option<&'t str>) -> Option<&'t s
     let own = |line: &'t str| line.split('"').next().unwrap_or(line);
     let full_name = |line: &'t str| leading_person(own(line)).filter(|name| !has_stand_in(name));
     let given_name = |line: &'t str| Some(own(line)).filter(|word| is_given_name(word));
-    if is_closing(above) {
+    if is_closing(above) && !is_closing(line) && !introduces_quote(line) {
         return name.or_else(|| full_name(line)).or_else(|| given_name(line));
     }
     let (closing, rest) = line.split_once(", ")?;
@@ -145,6 +145,12 @@ fn signer<'t>(above: &str, line: &'t str, name: Option<&'t str>) -> Option<&'t s
     }
     let rest = rest.trim_end_matches(['.', '!']);
     full_name(rest).filter(|name| *name == own(rest)).or_else(|| given_name(rest))
+}
+
+/// Returns whether a line begins like `On Mon, 4 Jan 2027`.
+fn introduces_quote(line: &str) -> bool {
+    ["On ", "Am ", "Le ", "Op ", "El ", "Il ", "Em "].iter().any(|word| line.starts_with(word))
+        && plausible::has_digit(line)
 }
 
 /// Returns what follows the greeting that a text begins with.

@@ -17,7 +17,7 @@ const MAX_DISTANCE_BYTES: usize = 160;
 const MAX_SIGNATURE_LINES: usize = 3;
 const MAX_NAME_WORDS: usize = 4;
 /// What ties a name to the address after it, and to the one before it.
-const LEADS: [&str; 7] = ["(", "[", "-", "–", "—", "](mailto:", "<br>"];
+const LEADS: [&str; 8] = ["", "(", "[", "-", "–", "—", "](mailto:", "<br>"];
 const TRAILS: [&str; 4] = ["(", "|", "\">", "'>"];
 /// What may stand between a name and a detail of its person.
 const DETAIL_SIGNS: [char; 7] = [' ', ',', '(', ')', ':', '.', '#'];

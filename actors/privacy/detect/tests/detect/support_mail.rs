@@ -16,7 +16,8 @@ fn the_id_of_a_mail_is_no_address() {
         "References: <«EMAIL_ADDRESS els@example.org»>",
         "References: «EMAIL_ADDRESS els7@example.org»",
     ]);
-    let mail = r#"{"internetMessageId":"<a1@example.org>","in_reply_to":"<a0@example.org>","headers":[{"name":"References","value":"<a2@example.org> <a3@example.org>"},
+    let mail = r#"{"internetMessageId":"<a1@example.org>","in_reply_to":"<a0@example.org>","references":"<a2@example.org> <a3@example.org>",
+        "headers":[{"name":"Message-ID","value":"<a1@example.org>"},
         {"name":"To","value":"<els7@example.org>"}]}"#;
     let found = Detector::builtin().scan(mail.as_bytes(), &Hints::default()).unwrap();
     assert_eq!(Vec::from_iter(found.iter().map(|one| one.value.as_str())), ["els7@example.org"]);
@@ -33,6 +34,18 @@ fn a_name_follows_an_informal_closing() {
         "[{'body': 'I cannot log in.\\n\\nThanks,\\n«PERSON Wystan Kell»'}]",
         "It works again.\n\nThanks,\nCustomer Support\n",
         "Thanks, That Helps\n",
+        "Thanks\n\nOn Mon, 4 Jan 2027 at 09:14, «PERSON Ann Trew» <«EMAIL_ADDRESS at7@example.org»> wrote:\n",
+        "Thanks\n\nBest Regards\n",
+        "Thanks\n\nSent from my iPhone\n",
+    ]);
+}
+
+#[test]
+fn a_sender_is_masked_as_mail_programs_write_her() {
+    check_texts(&[
+        "«PERSON Sarah Jones» &lt;<a href=\"mailto:«EMAIL_ADDRESS sj7@example.org»\">«EMAIL_ADDRESS sj7@example.org»</a>&gt; wrote:<br>",
+        "From: «PERSON Sarah Jones» «EMAIL_ADDRESS sj7@example.org»\nSubject: help\n",
+        "Return-Path: <«EMAIL_ADDRESS bounce-ann.trew=example.org@em.example.net»>\n",
     ]);
 }
 

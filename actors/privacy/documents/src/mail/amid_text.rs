@@ -14,8 +14,8 @@ use crate::writer::Writer;
 /// How far before its address a name begins at most.
 const MAX_NAME_BYTES: usize = 160;
 const MAX_NAME_WORDS: usize = 5;
-const OPENERS: [&str; 5] = ["<", "&lt;", "\\u003c", "<mailto:", "[mailto:"];
-const CLOSERS: [&str; 5] = [">", "&gt;", "\\u003e", "<mailto:", "]"];
+const OPENERS: [&str; 6] = ["<", "&lt;", "\\u003c", "<mailto:", "[mailto:", "&lt;<a href=\"mailto:"];
+const CLOSERS: [&str; 6] = [">", "&gt;", "\\u003e", "<mailto:", "]", "\""];
 const QUOTES: [&str; 3] = ["\\\"", "\"", "&quot;"];
 /// What follows the author of a quoted reply.
 const WROTE: [&str; 7] = ["wrote", "writes", "a écrit", "escribió", "escreveu", "ha scritto", "schrieb"];
