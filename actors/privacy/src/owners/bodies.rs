@@ -6,11 +6,11 @@ use std::collections::{BTreeMap, HashMap, HashSet};
 
 use aesp_detect::Finding;
 
-use super::{FindingKey, Member, Ownership, Party, asked::add_doubtful, shared::Shared, sole::is_new};
+use super::{
+    FindingKey, Member, Ownership, Party, asked::add_doubtful, mails::MAX_VALUES, shared::Shared,
+    sole::is_new,
+};
 use crate::people::is_name;
-
-/// A text with more values is a list or an attachment.
-const MAX_VALUES: usize = 16;
 
 #[derive(Default)]
 struct Body<'a> {

@@ -13,7 +13,7 @@ use super::{
 /// How far before an address the beginning of its line is sought.
 const LINE_BYTES: usize = 160;
 /// A body with more values is a list or an attachment.
-const MAX_VALUES: usize = 16;
+pub(super) const MAX_VALUES: usize = 16;
 /// With those of a ticket.
 const SENDER_HEADERS: [&str; 7] = ["From:", "From ", "Von:", "De:", "Van:", "Requester:", "Reporter:"];
 /// What follows the address of a quoted reply's author, within so many bytes.

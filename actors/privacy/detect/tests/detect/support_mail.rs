@@ -1,4 +1,4 @@
-//! Mail to a help desk: its headers' ids and its signatures.
+//! Mail from customers: its headers' ids and its signatures.
 
 use aesp_detect::{Detector, Hints};
 
