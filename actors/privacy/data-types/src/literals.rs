@@ -1,7 +1,7 @@
 //! Finds a few hundred short literals in any case of ASCII.
 //!
-//! A bit for the last four bytes of each literal rules out most offsets. That is faster than an automaton, each of whose steps waits for
-//! the one before.
+//! A bit for the last three bytes of each literal rules out most offsets, and one for the last four most others. That is faster than an
+//! automaton, each of whose steps waits for the one before.
 
 use std::{cmp::Reverse, ops::Range};
 
@@ -9,6 +9,8 @@ use std::{cmp::Reverse, ops::Range};
 const BYTE_VALUES: usize = 32;
 const ENDING_BYTES: usize = 4;
 const ENDINGS: usize = BYTE_VALUES.pow(ENDING_BYTES as u32);
+/// The endings of three bytes. Their bits fit the processor's first cache.
+const SHORT_ENDINGS: usize = BYTE_VALUES.pow(3);
 /// The endings of two bytes.
 const GROUPS: usize = BYTE_VALUES.pow(2);
 
@@ -16,6 +18,15 @@ const GROUPS: usize = BYTE_VALUES.pow(2);
 #[inline]
 fn extended(ending: usize, byte: u8) -> usize {
     (ending * BYTE_VALUES + usize::from(byte) % BYTE_VALUES) % ENDINGS
+}
+
+fn set_bit(bits: &mut [u64], index: usize) {
+    bits[index / 64] |= 1 << (index % 64);
+}
+
+#[inline]
+fn has_bit(bits: &[u64], index: usize) -> bool {
+    bits[index / 64] & (1 << (index % 64)) != 0
 }
 
 #[derive(Clone, Copy)]
@@ -43,6 +54,7 @@ impl Literal {
 pub struct Literals {
     /// A bit for each ending that a literal has.
     endings: Vec<u64>,
+    short_endings: Vec<u64>,
     /// The literals by their last two bytes, longest first.
     groups: Vec<Vec<Literal>>,
 }
@@ -52,27 +64,29 @@ impl Literals {
     #[must_use]
     pub fn new(texts: Vec<&'static str>) -> Self {
         let mut endings = vec![0; ENDINGS / 64];
+        let mut short_endings = vec![0; SHORT_ENDINGS / 64];
         let mut groups = vec![Vec::new(); GROUPS];
         for (index, text) in texts.into_iter().enumerate() {
             let literal = Literal::new(index, text);
-            literal.endings(ENDINGS).for_each(|ending| endings[ending / 64] |= 1 << (ending % 64));
+            literal.endings(ENDINGS).for_each(|ending| set_bit(&mut endings, ending));
+            literal.endings(SHORT_ENDINGS).for_each(|ending| set_bit(&mut short_endings, ending));
             literal.endings(GROUPS).for_each(|group| groups[group].push(literal));
         }
         for group in &mut groups {
             group.sort_by_key(|literal| Reverse(literal.text.len()));
         }
-        Self { endings, groups }
+        Self { endings, short_endings, groups }
     }
 
     /// Reports the index and the range of every match, in the order of their ends, and the longest first.
     #[inline]
     pub fn find(&self, text: &[u8], mut found: impl FnMut(usize, Range<usize>)) {
         // Of a known length, so that the loop checks no bounds.
-        let endings = &self.endings[..ENDINGS / 64];
+        let short_endings = &self.short_endings[..SHORT_ENDINGS / 64];
         let mut ending = 0;
         for (at, byte) in text.iter().enumerate() {
             ending = extended(ending, *byte);
-            if endings[ending / 64] & (1 << (ending % 64)) != 0 {
+            if has_bit(short_endings, ending % SHORT_ENDINGS) && has_bit(&self.endings, ending) {
                 self.compare(&text[..=at], ending, &mut found);
             }
         }

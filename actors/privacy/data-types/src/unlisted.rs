@@ -100,6 +100,11 @@ pub fn says_name(key: &str) -> bool {
     has_word(key, "name") || owner_of_half(key).is_some()
 }
 
+/// Returns the same for a key such as `daughter` or `child_2`.
+pub fn names_relative(key: &str) -> bool {
+    is_among(&RELATIVES, key.trim_end_matches(|last: char| last.is_ascii_digit() || " _".contains(last)))
+}
+
 /// Returns the `emp` of `emp_first` and `empLast`.
 fn owner_of_half(key: &str) -> Option<&str> {
     if !key.ends_with(['t', 'T']) {
@@ -126,10 +131,7 @@ impl Candidate {
     pub fn of(keys: &Keys, key: &str, value: &str) -> Option<Self> {
         let is_full = value.contains(' ') || names::is_inverted_without_space(value);
         let says_name = says_name(key);
-        let is_relative = is_among(
-            &RELATIVES,
-            key.trim_end_matches(|last: char| last.is_ascii_digit() || " _".contains(last)),
-        );
+        let is_relative = names_relative(key);
         if key.len() > MAX_KEY_BYTES
             || !(is_full || says_name || is_relative)
             || couples::leading(value) != value

@@ -59,7 +59,7 @@ impl Classes {
     /// Leaves out the colon of a URL's scheme and the braces of its template, which are signs of nothing, and a query too short for a value.
     #[inline]
     pub fn of_value(text: &[u8]) -> Self {
-        match text.strip_prefix(b"https://") {
+        match text.strip_prefix(b"https://").or_else(|| text.strip_prefix(b"git://")) {
             Some([rest @ .., b'?', b'a'..=b'z', b'=', b'0'..=b'9']) => {
                 Self::of(rest).and(Self::DIGIT).and(Self::OTHER)
             }
@@ -72,6 +72,12 @@ impl Classes {
     #[inline]
     pub fn may_have_records(self) -> bool {
         self.has(Self::SPACE.and(Self::SIGN).and(Self::FOLDING).and(Self::DELIMITER).and(Self::BRACE))
+    }
+
+    /// Returns whether the text has only small letters, and signs that join them: `in_progress`, `example.org/a`.
+    #[inline]
+    pub fn is_lower_case_word(self) -> bool {
+        self.0 & !Self::OTHER.0 == 0
     }
 
     /// Returns the union of two sets.

@@ -4,6 +4,7 @@
 
 mod error;
 mod leaf;
+mod plain_member;
 mod reader;
 mod scalars;
 mod visitor;

@@ -4,7 +4,8 @@ use wide::u8x16;
 
 use crate::classes::Classes;
 
-const BLOCK_BYTES: usize = 16;
+/// How many bytes are compared at once.
+pub const BLOCK_BYTES: usize = 16;
 /// A longer text is always searched for literals.
 const MAX_SHORT_BYTES: usize = 256;
 
@@ -26,6 +27,13 @@ pub fn next_sign(bytes: &[u8]) -> Option<usize> {
         let signs = within(block, b'0', b'@') | within(block, b'[', b'[');
         (signs != 0).then(|| start + signs.trailing_zeros() as usize)
     })
+}
+
+/// Returns a bit for each byte of a block that is no letter or digit of ASCII.
+#[inline]
+pub fn outside_words(block: &[u8; BLOCK_BYTES]) -> u32 {
+    let inside = within(block, b'0', b'9') | within(block, b'A', b'Z') | within(block, b'a', b'z');
+    !inside & u32::from(u16::MAX)
 }
 
 /// Checks quickly whether a text can hold a credential or a number. Most URLs and names of things cannot.
@@ -56,6 +64,31 @@ fn has_random_capitals(text: &[u8]) -> bool {
         start = end;
     }
     inner >= 2
+}
+
+/// Returns whether a text is a link of words alone, in which nothing can be found: `https://example.org/Acme/web-app/issues{/number}`.
+///
+/// Most strings of some APIs are such, and this takes one pass where the other checks take three.
+#[inline]
+pub fn is_link_of_words(text: &[u8]) -> bool {
+    const SCHEME: &[u8] = b"https://";
+    if !text.starts_with(SCHEME) || !(SCHEME.len() + BLOCK_BYTES..=MAX_SHORT_BYTES).contains(&text.len()) {
+        return false;
+    }
+    // The last block overlaps the one before it.
+    let last = text.len() - BLOCK_BYTES;
+    let starts = (SCHEME.len()..last).step_by(BLOCK_BYTES);
+    starts.chain([last]).all(|start| text[start - 1..].first_chunk().is_some_and(has_only_words))
+}
+
+/// Returns whether the bytes after the first are those of a path, with capitals only where words begin.
+#[inline]
+fn has_only_words(bytes: &[u8; BLOCK_BYTES + 1]) -> bool {
+    let [before @ .., _] = bytes;
+    let [_, block @ ..] = bytes;
+    let initials = within(block, b'A', b'Z') & within(before, b'-', b'/');
+    let others = within(block, b'-', b'/') | within(block, b'_', b'{') | within(block, b'}', b'}');
+    initials | others == u32::from(u16::MAX)
 }
 
 /// Returns whether a text is only a time as RFC 3339 writes it.

@@ -145,12 +145,14 @@ impl Detector {
             .as_deref()
             .map(|base| Evidence::of_document(base, json, schema, is_chunk))
             .transpose()?;
+        let has_hits = !evidence.hits.is_empty() || base.as_ref().is_some_and(|base| !base.hits.is_empty());
+        if !has_hits && known.lexicon.is_empty() && !self.remembers() {
+            return Ok((Vec::new(), evidence.running.take().unwrap_or_default()));
+        }
         let opened = evidence.opened.clone();
         let json = opened.as_ref().map_or(json, |opened| &opened.json);
         let mut locate = Locate::new(self, &evidence, base.as_deref(), known);
-        if locate.may_find() {
-            walk(json, &mut locate, &mut ())?;
-        }
+        walk(json, &mut locate, &mut ())?;
         let mut findings = locate.findings;
         let running = evidence.running.take().unwrap_or_default();
         evidence.assign(base, json.len(), &mut findings);

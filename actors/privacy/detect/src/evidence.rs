@@ -172,8 +172,7 @@ impl<'d> Evidence<'d> {
         if !evidence.signs.suggest_labels(&detector.rules.keys) {
             return Ok(evidence);
         }
-        let labels =
-            Labels::of_document(&detector.rules.keys, json, evidence.running.as_deref().unwrap_or_default())?;
+        let labels = Labels::of_document(detector, json, evidence.running.as_deref().unwrap_or_default())?;
         if labels.is_empty() { Ok(evidence) } else { judge(labels) }
     }
 

@@ -17,10 +17,7 @@ mod wrapped_cells;
 
 use std::{collections::BTreeMap, rc::Rc};
 
-use aesp_data_types::{
-    keys::{Key, Keys},
-    member_names::Uses,
-};
+use aesp_data_types::{keys::Key, member_names::Uses};
 use aesp_decode::{
     json::{Leaf, Shape, walk},
     replay::replay,
@@ -96,8 +93,12 @@ pub(crate) struct Labels<'d> {
 }
 
 impl<'d> Labels<'d> {
-    pub(crate) fn of_document(keys: &'d Keys, json: &[u8], running: &[Running]) -> Result<Self, Error> {
-        let mut finder = Finder::new(keys, running);
+    pub(crate) fn of_document(
+        detector: &'d Detector,
+        json: &[u8],
+        running: &[Running],
+    ) -> Result<Self, Error> {
+        let mut finder = Finder::new(detector, running);
         let mut root = Scope::default();
         walk(json, &mut finder, &mut root)?;
         finder.close(&mut root, "");
@@ -116,6 +117,7 @@ impl<'d> Labels<'d> {
             let uses = key.as_deref().map(|key| keys.uses_of(key)).unwrap_or_default();
             signs.note_member(uses);
             if let Event::Open { container, .. } = event {
+                signs.begin_list();
                 signs.note_container(uses, key.as_deref().unwrap_or_default(), *container == Container::List);
             }
             if let Event::Value(value) = event {
@@ -131,7 +133,7 @@ impl<'d> Labels<'d> {
                 }
             }
         }
-        let mut finder = Finder::new(keys, &[]);
+        let mut finder = Finder::new(detector, &[]);
         if signs.suggest_labels(keys) {
             replay(events, text, &mut finder, &mut Scope { is_text: true, ..Scope::default() })?;
         }

@@ -125,17 +125,13 @@ impl<'d> Locate<'d> {
             known,
             has_sought_values: has_certain_values || !known.lexicon.is_empty() || detector.remembers(),
             has_sought_digits: detector.remembers()
-                || evidence.hits.iter().any(|(_, hit)| hit.data_type.name != "PERSON"),
+                || evidence.hits.iter().any(|(_, hit)| hit.data_type.name != "PERSON" && !hit.is_location()),
             leaves: 0,
             counted: Counted::default(),
             scratch: Vec::new(),
             displaced: Vec::new(),
             findings: Vec::new(),
         }
-    }
-
-    pub(crate) fn may_find(&self) -> bool {
-        self.has_sought_values || self.both_passes().any(|pass| !pass.ahead.is_empty())
     }
 
     fn both_passes(&self) -> impl Iterator<Item = &Pass<'d>> {

@@ -83,6 +83,15 @@ impl<T: Copy> Lexicon<T> {
         }
     }
 
+    /// Returns the next offset at which the first two bytes of a value may stand.
+    fn next_start(&self, bytes: &[u8], from: usize) -> Option<usize> {
+        let seconds: &[u32; 256] = self.seconds.first_chunk()?;
+        let rest = &bytes[from..];
+        let may_begin = |pair: &[u8; 2]| seconds[usize::from(pair[0])] & second_bit(pair) != 0;
+        let last = || (seconds[usize::from(*rest.last()?)] != 0).then(|| rest.len() - 1);
+        rest.array_windows().position(may_begin).or_else(last).map(|at| from + at)
+    }
+
     /// Reports the longest value at each word. Returns whether the text ends in the middle of a value.
     pub fn find(
         &self,
@@ -95,11 +104,10 @@ impl<T: Copy> Lexicon<T> {
         if self.is_empty() {
             return Ok(false);
         }
-        for (start, first) in
-            bytes.iter().enumerate().filter(|(_, byte)| self.seconds[usize::from(**byte)] != 0)
-        {
-            let is_inside = is_letter_at(bytes, start) && !begins_word(bytes, start);
-            if is_inside || self.seconds[usize::from(*first)] & second_bit(&bytes[start..]) == 0 {
+        let mut from = 0;
+        while let Some(start) = self.next_start(bytes, from) {
+            from = start + 1;
+            if is_letter_at(bytes, start) && !begins_word(bytes, start) {
                 continue;
             }
             let mut at = start;

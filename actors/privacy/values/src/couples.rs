@@ -30,6 +30,10 @@ fn is_couple(value: &str) -> bool {
 }
 
 fn partners(value: &str) -> Option<(&str, &str)> {
+    let may_join = |run: &[u8; 2]| matches!(run, [b' ', b'+' | b'a' | b'u'] | [b'&' | b'/', _]);
+    if !value.as_bytes().array_windows().any(may_join) {
+        return None;
+    }
     let has_space = value.contains(' ');
     let mut possible = CONJUNCTIONS.iter().filter(|conjunction| has_space || !conjunction.starts_with(' '));
     possible.find_map(|conjunction| value.split_once(conjunction))

@@ -1,8 +1,9 @@
 //! Parses a document for a visitor, and opens the documents in its strings.
 
 use super::{
-    Decoded, Error, Extent, Leaf, MAX_DEPTH, MAX_NESTING, Member, Path, Place, Scalar, Shape, Step, Visitor,
-    scalars::{escape, number_length, plain_length},
+    Decoded, Error, Extent, Leaf, MAX_DEPTH, MAX_NESTING, Member, Path, Place, Shape, Step, Visitor,
+    plain_member::PlainMember,
+    scalars::{escape, number_length, plain_length, space_length},
 };
 
 /// Checks the syntax of one level only.
@@ -52,14 +53,12 @@ impl<'a> Reader<'a> {
     /// Skips white space and returns the next byte.
     #[inline]
     fn peek(&mut self) -> Option<u8> {
-        loop {
-            let byte = *self.text.as_bytes().get(self.at)?;
-            // The first test decides for almost every byte.
-            if byte > b' ' || !matches!(byte, b' ' | b'\n' | b'\r' | b'\t') {
-                return Some(byte);
-            }
-            self.at += 1;
+        let byte = *self.text.as_bytes().get(self.at)?;
+        if byte > b' ' {
+            return Some(byte);
         }
+        self.at += space_length(self.rest());
+        self.rest().first().copied()
     }
 
     #[inline]
@@ -215,53 +214,18 @@ impl<'a> Reader<'a> {
     /// Reads on while the visitor passes a record's members. Returns whether it has passed the last.
     #[inline(never)]
     fn pass_members<V: Visitor>(&mut self, visitor: &mut V, record: &mut V::Scope) -> bool {
-        let mut ahead = Self { ..*self };
-        while let Some((name, value)) = ahead.scalar_member()
-            && visitor.passes(record, name, value)
+        let mut rest = &self.text[self.at..];
+        let mut has_ended = false;
+        while !has_ended
+            && let Some(member) = PlainMember::at_start_of(rest)
+            && visitor.passes(record, member.name, member.value)
         {
-            let has_more = ahead.eat(b',');
-            self.at = ahead.at;
-            if !has_more {
-                return true;
-            }
+            let next = member.after_comma();
+            has_ended = next.is_none();
+            rest = next.unwrap_or(member.rest);
         }
-        false
-    }
-
-    /// Reads a member that is well-formed, and has no escapes and no container but an empty one.
-    #[inline(always)]
-    fn scalar_member(&mut self) -> Option<(&'a str, Scalar<'a>)> {
-        let name = self.plain_string()?;
-        if !self.eat(b':') {
-            return None;
-        }
-        if self.peek()? == b'"' {
-            return Some((name, Scalar::String(self.plain_string()?)));
-        }
-        let (value, length) = match self.rest() {
-            [b'n', b'u', b'l', b'l', ..] => (Scalar::Null, "null".len()),
-            [b'[', b']', ..] | [b'{', b'}', ..] => (Scalar::Null, "[]".len()),
-            [b't', b'r', b'u', b'e', ..] => (Scalar::Boolean, "true".len()),
-            [b'f', b'a', b'l', b's', b'e', ..] => (Scalar::Boolean, "false".len()),
-            rest @ [b'-' | b'0'..=b'9', ..] => (Scalar::Number, number_length(rest)?),
-            _ => return None,
-        };
-        self.at += length;
-        Some((name, value))
-    }
-
-    #[inline(always)]
-    fn plain_string(&mut self) -> Option<&'a str> {
-        if !self.eat(b'"') {
-            return None;
-        }
-        let start = self.at;
-        let end = start + plain_length(self.rest());
-        if self.text.as_bytes().get(end) != Some(&b'"') {
-            return None;
-        }
-        self.at = end + 1;
-        self.text.get(start..end)
+        self.at = self.text.len() - rest.len();
+        has_ended
     }
 
     #[inline(always)]

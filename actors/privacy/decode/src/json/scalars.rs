@@ -17,6 +17,12 @@ pub(super) fn plain_length(bytes: &[u8]) -> usize {
     blocks.len() * 16 + tail.iter().take_while(|byte| !matches!(byte, b'"' | b'\\' | ..b' ')).count()
 }
 
+/// Returns the length of the white space that begins a text. Most documents have none, so callers test the first byte themselves.
+#[inline(never)]
+pub(super) fn space_length(bytes: &[u8]) -> usize {
+    bytes.iter().take_while(|byte| matches!(byte, b' ' | b'\n' | b'\r' | b'\t')).count()
+}
+
 /// Returns the character of an escape and the escape's length. Half a surrogate pair is U+FFFD.
 pub(crate) fn escape(bytes: &[u8]) -> Option<(char, usize)> {
     let unit = |at: usize| {

@@ -44,23 +44,29 @@ pub(super) fn implied_key(heading: &str, value: &str) -> Option<&'static str> {
     if !value.starts_with(|first: char| first.is_ascii_digit()) {
         return None;
     }
-    let is_for_calls = || {
-        ["contact", "emergency", "phone", "telefon"].into_iter().any(|word| unlisted::has_word(heading, word))
-            && !names_other(heading, false)
-    };
-    let asks_for_phone = || {
-        is_among(&["number", "nummer", "num", "home", "work", "office"], heading)
-            || unlisted::has_word(heading, "reach")
-    };
     // In an API's answer, the id under `contact` may have that form too.
     let is_american =
         || value.len() == "4155550132".len() && plausible::is_digits(value) && !value.starts_with(['0', '1']);
     if heading.eq_ignore_ascii_case("account") && plausible::is_digits(value) {
         Some("acct")
     } else {
-        let is_national = plausible::plain_national_phone(value) && (asks_for_phone() || is_for_calls());
-        (is_national || (is_american() && heading != "contact" && is_for_calls())).then_some("phn")
+        let is_national = plausible::plain_national_phone(value) && (asks_for_phone(heading) || is_for_calls(heading));
+        (is_national || (is_american() && heading != "contact" && is_for_calls(heading))).then_some("phn")
     }
+}
+
+/// Returns whether any value under a heading may be a person's number, or show that another is.
+pub(super) fn may_ask_for_number(heading: &str) -> bool {
+    heading.eq_ignore_ascii_case("account") || asks_for_phone(heading) || is_for_calls(heading) || names_sort_code(heading)
+}
+
+fn is_for_calls(heading: &str) -> bool {
+    ["contact", "emergency", "phone", "telefon"].into_iter().any(|word| unlisted::has_word(heading, word))
+        && !names_other(heading, false)
+}
+
+fn asks_for_phone(heading: &str) -> bool {
+    is_among(&["number", "nummer", "num", "home", "work", "office"], heading) || unlisted::has_word(heading, "reach")
 }
 
 /// Returns whether a key is that of a British bank's branch. The `Account` beside it is a bank account.

@@ -149,8 +149,7 @@ pub(super) struct Owner {
 
 impl Owner {
     pub(super) fn of(text: &str) -> Self {
-        // An item has no name, and a date has no word.
-        if text.bytes().all(|byte| byte < b'A') {
+        if is_unnamed(text) {
             return Self { qualifier: Qualifier::None, is_surname: false, path: None };
         }
         let read = || Self { qualifier: Qualifier::of(text), is_surname: is_surname_key(text), path: None };
@@ -164,6 +163,12 @@ impl Owner {
     }
 }
 
+/// Returns whether a member is an item, which has no name, or an id or a date, which has no word.
+#[inline]
+pub(super) fn is_unnamed(text: &str) -> bool {
+    text.bytes().all(|byte| byte < b'A')
+}
+
 /// Returns whether a name is too plain to hold a built-in type.
 #[inline]
 pub(crate) fn is_plain(text: &str) -> bool {
@@ -173,6 +178,15 @@ pub(crate) fn is_plain(text: &str) -> bool {
 /// Returns the meaning of a name.
 pub(crate) fn key_of<'d>(detector: &'d Detector, text: &str) -> Key<'d> {
     Name::with(detector, text, |name| name.key)
+}
+
+/// Returns what a member may be for.
+#[inline]
+pub(crate) fn uses_of(detector: &Detector, text: &str) -> Uses {
+    let keys = &detector.rules.keys;
+    let is_builtin = Arc::ptr_eq(keys, &detector.rules.builtin.keys);
+    let kept = if is_builtin { Name::kept(text, |name| name.uses) } else { None };
+    kept.unwrap_or_else(|| keys.uses_of(text))
 }
 
 /// Returns whether a name is like `content-type`, `line1`, `screen size` or `node.js`.
@@ -239,10 +253,17 @@ impl<'d> Name<'d> {
     #[inline]
     pub(super) fn ordinary(text: &str) -> Option<Ordinary> {
         let spelling = Spelling::of(text.as_bytes())?;
-        KEPT.with_borrow_mut(|kept| {
+        KEPT.with_borrow(|kept| {
             let at = kept.position(spelling)?;
             kept.entries[at].ordinary
         })
+    }
+
+    /// Lends the reading of a name that is kept. The caller has checked that its keys are the built-in ones.
+    #[inline]
+    pub(super) fn kept<T>(text: &str, reader: impl FnOnce(&Self) -> T) -> Option<T> {
+        let spelling = Spelling::of(text.as_bytes())?;
+        KEPT.with_borrow(|kept| kept.position(spelling).map(|at| reader(&kept.readings[at].name)))
     }
 
     #[cold]

@@ -7,17 +7,22 @@ use std::sync::Arc;
 use aesp_data_types::{
     keys::{Key, Role},
     member_names::Uses,
+    rule::Rule,
 };
-use aesp_decode::{classes::Classes, json::Scalar, prefilter::is_timestamp};
+use aesp_decode::{
+    classes::Classes,
+    json::Scalar,
+    prefilter::{is_link_of_words, is_timestamp},
+};
 use aesp_scan::Scan;
-use aesp_values::{postal, things};
+use aesp_values::{couples, postal, things};
 
 use super::{
     Evidence,
     accounts::Accounts,
     aliases, declared, details, document_numbers,
     names::{self, Name},
-    scope::{IN_DEPARTMENT, PERSONAL_KEY, PERSONAL_NULL, Scope, THING},
+    scope::{HOLDS_NAMES, IN_DEPARTMENT, PERSONAL_KEY, PERSONAL_NULL, Scope, THING},
     text_records::KnownKeys,
     unlisted, values,
 };
@@ -35,8 +40,35 @@ pub(super) struct Ordinary {
     shows: u32,
     /// Whether a rule asks for this very name. Most names need no comparison with those.
     has_own_rule: bool,
-    /// Whether it gives its value a type, so that little but a null passes.
-    is_field: bool,
+    passing: Passing,
+}
+
+/// Which values may pass under a name.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Passing {
+    Any,
+    /// Its strings may be personal in any form. A number counts people or refers to one, as under `watchers`.
+    NoString,
+    /// It gives its value a type.
+    OnlyNull,
+}
+
+impl Passing {
+    fn of(name: &Name<'_>, text: &str) -> Self {
+        let key = name.key;
+        let is_name = |rule: &Arc<Rule>| rule.row.name == "PERSON";
+        let is_role = key.role == Role::Person && key.weak.is_none() && key.rules.iter().all(is_name);
+        let is_asked_for = unlisted::says_name(text)
+            || unlisted::names_relative(text)
+            || name.attribute & HOLDS_NAMES != 0
+            || document_numbers::may_ask_for_number(text);
+        match (key.is_field(), is_asked_for) {
+            (false, false) => Self::Any,
+            (false, true) => Self::NoString,
+            (true, false) if is_role && !key.is_certain && key.stem.is_none() => Self::NoString,
+            (true, _) => Self::OnlyNull,
+        }
+    }
 }
 
 impl Ordinary {
@@ -53,9 +85,9 @@ impl Ordinary {
         if name.key.shows_person() {
             shows |= PERSONAL_NULL;
         }
-        let is_field = name.key.is_field();
         let has_own_rule = declared::may_declare(text) || Accounts::is_login(text);
-        (!is_special).then_some(Self { role: name.key.role, uses: name.uses, shows, has_own_rule, is_field })
+        let passing = Passing::of(name, text);
+        (!is_special).then_some(Self { role: name.key.role, uses: name.uses, shows, has_own_rule, passing })
     }
 }
 
@@ -65,13 +97,16 @@ fn is_padded_word(text: &[u8]) -> bool {
     word.is_some_and(|word| !Classes::of(word).may_have_records())
 }
 
-/// Returns whether a member is the `name` of a thing such as a repository, and one word.
-#[inline]
+/// Returns whether a member is the name of a thing such as a repository, and one word or a path.
+#[inline(never)]
 fn is_name_of_thing(record: &Scope<'_>, name: &str, value: Scalar<'_>) -> bool {
     record.key.role == Role::Thing
         && !record.key.is_group
-        && name == "name"
-        && matches!(value, Scalar::String(text) if text.bytes().all(|byte| byte != b' '))
+        && match (name, value) {
+            ("name", Scalar::String(text)) => text.bytes().all(|byte| byte != b' '),
+            ("full_name", Scalar::String(text)) => couples::is_path(text),
+            _ => false,
+        }
 }
 
 impl<'d> Evidence<'d> {
@@ -94,7 +129,11 @@ impl<'d> Evidence<'d> {
     pub(super) fn pass(&mut self, record: &mut Scope<'d>, name: &str, value: Scalar<'_>) -> bool {
         if !matches!(value, Scalar::Boolean) {
             let Some(ordinary) = Name::ordinary(name) else { return false };
-            if ordinary.is_field && !matches!(value, Scalar::Null) && !is_name_of_thing(record, name, value) {
+            let may_pass = match (ordinary.passing, value) {
+                (Passing::Any, _) | (_, Scalar::Null) | (Passing::NoString, Scalar::Number) => true,
+                _ => is_name_of_thing(record, name, value),
+            };
+            if !may_pass {
                 return false;
             }
             if let Scalar::String(text) = value {
@@ -106,7 +145,10 @@ impl<'d> Evidence<'d> {
                 }
                 self.signs.note_value(self.detector, ordinary.uses, name, text);
             }
-            self.signs.note_member(ordinary.uses);
+            // Only a pair is one without content.
+            if !matches!(value, Scalar::Null) || ordinary.uses.has(Uses::VALUE) {
+                self.signs.note_member(ordinary.uses);
+            }
             record.shows |= ordinary.shows;
         } else if names::is_plain(name) {
             self.signs.note_flag(name);
@@ -132,10 +174,13 @@ impl<'d> Evidence<'d> {
         if self.detector.remembered.is_some() && aliases::is_day(text) {
             return false;
         }
-        if is_timestamp(bytes) && text.starts_with(|first: char| first.is_ascii_digit()) {
+        if is_link_of_words(bytes) || (is_timestamp(bytes) && bytes[0].is_ascii_digit()) {
             return true;
         }
         let classes = Classes::of_value(bytes);
+        if classes.is_lower_case_word() && !Scan::may_have_forms(bytes, classes) {
+            return true;
+        }
         let key = Key { role: ordinary.role, ..Key::default() };
         let needs_judging = (classes.may_have_records()
             && !is_padded_word(bytes)
@@ -145,9 +190,9 @@ impl<'d> Evidence<'d> {
             || (self.detector.remembered.is_some()
                 && (aesp_values::names::is_caseless(text) || postal::is_postcode(text)))
             || (classes.has(Classes::CAPITAL.and(Classes::FOLDING))
-                && !ordinary.is_field
+                && ordinary.passing == Passing::Any
                 && unlisted::may_be_name(text)
-                && (self.detector.remembered.is_some() || unlisted::says_name(name)));
+                && (self.detector.remembered.is_some() || text.contains([',', '^'])));
         if needs_judging {
             return false;
         }
@@ -169,9 +214,9 @@ impl<'d> Evidence<'d> {
         let has_street = if classes.has(Classes::CAPITAL) { postal::has_house } else { postal::is_address };
         let has_form = || {
             has_street(text)
+                || postal::ends_with_house(text)
                 || postal::ends_with_distinct_postcode(text)
                 || postal::is_distinct_postcode(text)
-                || document_numbers::implied_key(name, text).is_some()
         };
         let may_be_personal = || {
             unlisted::may_be_name(text)
@@ -183,7 +228,7 @@ impl<'d> Evidence<'d> {
         !classes.has(ENCLOSING) && !may_be_personal() && self.has_no_records(text, classes)
     }
 
-    /// Returns whether a string without hits is a line in which the readers would find nothing.
+    /// Returns whether a string without hits in its parts is a line in which the readers would find nothing.
     pub(super) fn has_no_records(&self, text: &str, classes: Classes) -> bool {
         !classes.has(ENCLOSING)
             && aesp_records::is_plain_line(text, &KnownKeys::new(&self.detector.rules.keys, text, false))

@@ -3,6 +3,7 @@
 mod closing;
 mod flattened;
 mod member_names;
+mod plain_records;
 mod siblings;
 
 use aesp_data_types::{
@@ -308,12 +309,23 @@ impl<'d> Evidence<'d> {
     }
 
     /// Fills the empty scope of a member.
+    #[inline]
     pub(super) fn open(&mut self, scope: &mut Scope<'d>, outer: &mut Scope<'d>, member: &Member<'_>) {
+        if member.shape != Shape::Record || !self.open_plain_record(scope, outer, *member) {
+            self.open_any(scope, outer, member);
+        }
+    }
+
+    #[inline(never)]
+    fn open_any(&mut self, scope: &mut Scope<'d>, outer: &mut Scope<'d>, member: &Member<'_>) {
         scope.declared = outer.declared;
         let index = index(member.step);
         scope.position = outer.admit(*member, index);
         scope.first_doubt = self.doubts.waiting();
         scope.marks_before = self.marks;
+        if index == Some(0) {
+            self.signs.begin_list();
+        }
         if member.is_boolean {
             self.signs.note_flag(member.name());
             scope.has_plain_name = names::is_plain(member.name());

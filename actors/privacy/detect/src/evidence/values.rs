@@ -75,8 +75,8 @@ impl<'d> Evidence<'d> {
             self.json_remainder(scope, key, leaf);
             self.weigh(scope, key, leaf, false);
             self.signs.note_value(self.detector, scope.uses, leaf.name(), text);
-            if classes.may_have_records() && !(self.scratch.is_empty() && self.has_no_records(text, classes))
-            {
+            let has_parts = || self.scratch.iter().any(|hit| hit.end - hit.start < text.len());
+            if classes.may_have_records() && (has_parts() || !self.has_no_records(text, classes)) {
                 self.read_records(scope, leaf)?;
             }
             if matches!(scope.declared, Declared::Nothing) {

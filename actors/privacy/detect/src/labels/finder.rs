@@ -18,11 +18,12 @@ use super::{
     wrapped_cells::{self, is_cell_value},
 };
 use crate::{
-    Error, Place,
-    evidence::{Running, is_running},
+    Detector, Error, Place,
+    evidence::{Running, is_running, names},
 };
 
 pub(super) struct Finder<'d, 'r> {
+    detector: &'d Detector,
     keys: &'d Keys,
     running: &'r [Running],
     members: usize,
@@ -33,9 +34,10 @@ pub(super) struct Finder<'d, 'r> {
 }
 
 impl<'d, 'r> Finder<'d, 'r> {
-    pub(super) fn new(keys: &'d Keys, running: &'r [Running]) -> Self {
+    pub(super) fn new(detector: &'d Detector, running: &'r [Running]) -> Self {
         Self {
-            keys,
+            detector,
+            keys: &detector.rules.keys,
             running,
             members: 0,
             definitions: Definitions::default(),
@@ -138,7 +140,8 @@ impl<'d> Visitor for Finder<'d, '_> {
             Scalar::Null | Scalar::Boolean => true,
             Scalar::Number => false,
         };
-        let is_passed = is_plain && !has_own_rule(name) && self.keys.uses_of(name) == Uses::default();
+        let is_passed =
+            is_plain && !has_own_rule(name) && names::uses_of(self.detector, name) == Uses::default();
         self.members += usize::from(is_passed);
         is_passed
     }
@@ -149,8 +152,9 @@ impl<'d> Visitor for Finder<'d, '_> {
             Step::Index(index) if !outer.is_text => Some(index),
             _ => None,
         };
-        let uses =
-            outer.uses_of_cell(position, member.shape).unwrap_or_else(|| self.keys.uses_of(member.name()));
+        let uses = outer
+            .uses_of_cell(position, member.shape)
+            .unwrap_or_else(|| names::uses_of(self.detector, member.name()));
         if member.shape == Shape::List && (position.is_some() || uses.has(Uses::ROWS)) {
             scope.columns.clone_from(&outer.columns);
         }

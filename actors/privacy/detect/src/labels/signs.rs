@@ -6,6 +6,7 @@ use aesp_data_types::{
     keys::{Key, Keys},
     member_names::Uses,
 };
+use aesp_values::plausible::is_digits;
 
 use super::{
     COOKIES, HTTP_ONLY, MAX_LABEL_BYTES, NAMING, SENSITIVE, cards, codings, documents, is_cell_value,
@@ -19,8 +20,10 @@ const USUAL_NAMES: usize = 24;
 /// Whether a document may have labels. Most have none, and need no pass for them.
 #[derive(Default)]
 pub(crate) struct Signs {
-    /// A key is an item of a list.
+    /// A key is an item of a list, and may label the next one.
     has_listed_key: bool,
+    /// The latest list has had an item that is no id. A key after that can only be a heading or an option.
+    is_amid_list: bool,
     /// A key is the value of a member such as `name`.
     has_named_key: bool,
     /// Such a key names what has a number, as `passport` does.
@@ -30,7 +33,7 @@ pub(crate) struct Signs {
     has_kind_container: bool,
     /// The two latest different values of members such as `type`.
     latest_types: [String; 2],
-    /// The values of members such as `name`, joined. They are read only if the document has something to label.
+    /// The values of members such as `name`, and the later items of lists, joined. They are read only if the document has something to label.
     names: String,
     /// Where each of those lies, with its member's uses.
     named: Vec<(Range<usize>, Uses)>,
@@ -51,6 +54,11 @@ impl Signs {
         }
         self.has_named_key |= name == COOKIES;
         self.has_kind_container |= uses.has(Uses::KIND);
+    }
+
+    #[inline]
+    pub(crate) fn begin_list(&mut self) {
+        self.is_amid_list = false;
     }
 
     /// Notes the string of a member, or of an item if `name` is empty.
@@ -79,16 +87,33 @@ impl Signs {
         if !may_be_new || text.len() > MAX_LABEL_BYTES {
             return;
         }
-        if name.is_empty() || documents::is_type(name) || self.has_kind_container {
+        if name.is_empty() {
+            self.note_item(detector, text);
+        } else if documents::is_type(name) || self.has_kind_container {
             self.note_key(detector, uses, name, text);
         } else {
-            if self.named.is_empty() {
-                self.named.reserve(USUAL_NAMES);
-                self.names.reserve(USUAL_NAMES * "first_name".len());
-            }
-            self.named.push((self.names.len()..self.names.len() + text.len(), uses));
-            self.names.push_str(text);
+            self.defer(uses, text);
         }
+    }
+
+    fn note_item(&mut self, detector: &Detector, text: &str) {
+        if self.is_amid_list && !text.starts_with('-') {
+            self.defer(Uses::LABEL, text);
+        } else {
+            self.has_listed_key = key_of(&detector.rules.keys, text).matters() || text == cards::CARD;
+        }
+        self.has_listed_key |= aesp_records::password_option(text).is_some();
+        self.is_amid_list |= !is_digits(text);
+    }
+
+    /// Keeps a text that is a label only if the document has something to label.
+    fn defer(&mut self, uses: Uses, text: &str) {
+        if self.named.is_empty() {
+            self.named.reserve(USUAL_NAMES);
+            self.names.reserve(USUAL_NAMES * "first_name".len());
+        }
+        self.named.push((self.names.len()..self.names.len() + text.len(), uses));
+        self.names.push_str(text);
     }
 
     /// A document gives the same few types again and again.
@@ -106,12 +131,6 @@ impl Signs {
         // Types recur as the names of members do, and are nobody's data.
         let is_kept = name == "type" && names::is_plain(text);
         let key = if is_kept { names::key_of(detector, text) } else { key_of(&detector.rules.keys, text) };
-        if name.is_empty() {
-            self.has_listed_key = records::may_label(uses, key)
-                || aesp_records::password_option(text).is_some()
-                || text == cards::CARD;
-            return;
-        }
         self.has_named_key |= is_named_key(uses, key, text);
         self.has_numbered_key |=
             documents::is_numbered(key) && (documents::is_type(name) || documents::continues_type(name));

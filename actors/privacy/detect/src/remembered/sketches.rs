@@ -1,6 +1,6 @@
 //! Rules out most words without a keyed hash. A sketch shows a word's first letters, so only a document's own values have them.
 
-use aesp_decode::words::is_alphanumeric;
+use aesp_decode::prefilter::{BLOCK_BYTES, outside_words};
 use aesp_fingerprint::{next_part, plain_part};
 use unicode_normalization::{UnicodeNormalization, char::is_combining_mark};
 
@@ -12,6 +12,17 @@ pub(super) struct Sketches(Vec<u64>);
 fn bit(part: &[u8]) -> usize {
     let letter = |at: usize| usize::from(part[at] | 0x20);
     (((letter(0) * 37 + letter(part.len() / 2)) * 37 + letter(part.len() - 1)) * 37 + part.len()) % BITS
+}
+
+/// Returns a bit for each byte that ends a word in the first block of a text.
+#[inline]
+fn word_ends(text: &[u8]) -> u32 {
+    if let Some(block) = text.first_chunk() {
+        return outside_words(block);
+    }
+    let mut padded = [b'a'; BLOCK_BYTES];
+    padded[..text.len()].copy_from_slice(text);
+    outside_words(&padded)
 }
 
 impl Sketches {
@@ -41,15 +52,17 @@ impl Sketches {
     /// Returns an offset from which the next part that may begin a value is read, or the text's length. `from` lies between parts.
     pub(super) fn skip(&self, text: &[u8], from: usize) -> usize {
         let mut word = from;
-        for (at, byte) in (from..).zip(&text[from..]) {
-            if is_alphanumeric(*byte) {
-                continue;
+        for start in (from..text.len()).step_by(BLOCK_BYTES) {
+            let mut ends = word_ends(&text[start..]);
+            while ends != 0 {
+                let at = start + ends.trailing_zeros() as usize;
+                // Escapes, terminal sequences and other alphabets move the bounds of words.
+                if matches!(text[at], b'%' | b'\\' | b'&' | 0x1b | 0x80..) || self.has(&text[word..at]) {
+                    return word;
+                }
+                word = at + 1;
+                ends &= ends - 1;
             }
-            // Escapes, terminal sequences and other alphabets move the bounds of words.
-            if matches!(byte, b'%' | b'\\' | b'&' | 0x1b | 0x80..) || self.has(&text[word..at]) {
-                return word;
-            }
-            word = at + 1;
         }
         if self.has(&text[word..]) { word } else { text.len() }
     }

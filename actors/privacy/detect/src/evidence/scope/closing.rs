@@ -16,7 +16,7 @@ use crate::{
     Place,
     evidence::{
         Evidence,
-        names::{HASHER, Owner},
+        names::{HASHER, Owner, is_unnamed},
     },
     layout::{Id, Mark, is_id_key},
     one_person::{Field, Path},
@@ -27,7 +27,7 @@ use crate::{
 /// How far after a display name its address ends at most.
 const MAILBOX_BYTES: usize = 320;
 /// Room for so many spares most documents the growth of two lists.
-const USUAL_PARTS: usize = 32;
+const USUAL_PARTS: usize = 16;
 
 /// Returns where a value ends, with the other half of its mailbox if that follows. What the key of `From: Ada <ada@example.org>` says holds
 /// for both the name and the address, though the value of a labelled line is only the first.
@@ -52,6 +52,14 @@ fn mailbox_end(text: &str, value: Range<usize>) -> usize {
         limit - inside.len() + (address.len() + 1).min(inside.len())
     } else {
         value.end
+    }
+}
+
+impl Scope<'_> {
+    /// Returns whether it is a record in a list, or in a map by ids or days.
+    fn is_unnamed_entry(&self, member: Member<'_>) -> bool {
+        let is_record = member.shape == Shape::Record && self.holds == Holds::Members && !self.is_wrapper();
+        is_record && self.source == Source::Container && is_unnamed(member.name())
     }
 }
 
@@ -96,8 +104,18 @@ impl<'d> Evidence<'d> {
         if is_marked {
             self.note_layout(scope, outer, member.shape, extent);
         }
-        if is_marked || (is_record && scope.position.is_some()) {
-            outer.has_own |= is_marked && !matches!(scope.source, Source::Wrapper | Source::Pair);
+        let may_be_part = is_marked || (is_record && scope.position.is_some());
+        if !may_be_part {
+            return;
+        }
+        if self.fields.is_empty() {
+            self.fields.reserve(USUAL_PARTS);
+            self.parts.reserve(USUAL_PARTS);
+        }
+        outer.has_own |= is_marked && !matches!(scope.source, Source::Wrapper | Source::Pair);
+        if !is_marked && scope.is_unnamed_entry(member) {
+            self.add_entry(scope, outer, extent);
+        } else {
             self.add_part(scope, outer, member, extent);
         }
     }
@@ -130,6 +148,20 @@ impl<'d> Evidence<'d> {
         }
     }
 
+    /// Does what [`Self::add_part`] would for an entry without findings. The second pass may still find a value in it.
+    fn add_entry(&mut self, scope: &Scope<'d>, outer: &Scope<'d>, extent: &Extent<'_>) {
+        let Some(position) = scope.position else { return };
+        let span = extent.in_input(extent.value.start)..extent.in_input(extent.value.end);
+        self.fields.push(Field::item(position, span.clone()));
+        self.parts.push(Part {
+            first: extent.in_input(extent.first),
+            position: Some(position),
+            is_of_text: outer.is_text,
+            ..Part::line(span)
+        });
+    }
+
+    #[inline(never)]
     fn add_part(
         &mut self,
         scope: &Scope<'d>,
@@ -141,10 +173,6 @@ impl<'d> Evidence<'d> {
             (Source::Pair | Source::Heading, Some(number)) => &self.labels.label(number).text,
             _ => member.name(),
         };
-        if self.fields.is_empty() {
-            self.fields.reserve(USUAL_PARTS);
-            self.parts.reserve(USUAL_PARTS);
-        }
         let owner = Owner::of(name);
         // Only a role extends to the values in a container.
         let qualifier = match owner.qualifier {
