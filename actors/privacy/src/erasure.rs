@@ -12,7 +12,7 @@ use aesp_storage::{Store, TenantKeys, Transaction, encode};
 pub(crate) use self::unlinked::{EXPIRY, OMITTED, UNDER_TENANTS_TYPES};
 use self::{
     copies::{Copies, HeldPerson, Sorted, Values},
-    unlinked::Survey,
+    unlinked::{Disputed, Survey},
 };
 pub use self::{
     copies::{Reason, Reversible},
@@ -147,7 +147,9 @@ impl Erasure {
                 copies.add(token);
             };
             each_token(store, tenant, session, visit).await?;
-            survey.end_session(session);
+            for Disputed { data_type, value } in survey.end_session(session) {
+                copies.leave(data_type, Reason::OtherRecord, value);
+            }
             let Sorted { to_remove, held } = copies.end_session();
             kept.add(self.holds.keep_copies(store, &held).await?);
             for some in to_remove.chunks(ROWS_AT_ONCE) {

@@ -61,7 +61,9 @@ pub(super) struct Values {
     pub(super) national_numbers: BTreeSet<String>,
     /// All of them, without their differences of spelling.
     plain: BTreeSet<String>,
-    /// What shows them in a joined value, spelled likewise.
+    /// Those that may as well be somebody else's, spelled likewise. Their copies stay.
+    pub(super) doubtful: BTreeSet<String>,
+    /// What shows the subject's values in a joined one, spelled likewise.
     items: BTreeSet<String>,
     /// Those that are names.
     names: BTreeSet<String>,
@@ -77,6 +79,9 @@ impl Values {
     pub(super) fn add(&mut self, keys: &TenantKeys, subject: PrincipalId, token: &OpenToken) {
         let owners = &token.ownership.owners;
         if !owners.contains(&subject) {
+            if token.ownership.link_to(subject) == Link::Doubtful {
+                self.doubtful.insert(unspelled(&token.value));
+            }
             if token.data_type == "EMAIL_ADDRESS" {
                 self.other_addresses.extend(owners.first());
             }
@@ -301,7 +306,7 @@ impl<'a> Copies<'a> {
         }
     }
 
-    fn leave(&mut self, data_type: String, reason: Reason, value: String) {
+    pub(super) fn leave(&mut self, data_type: String, reason: Reason, value: String) {
         self.left.entry((data_type, reason)).or_default().insert(value);
     }
 }

@@ -68,6 +68,15 @@ struct Candidate {
     value: String,
     /// Whom it is erased with.
     subjects: Vec<PrincipalId>,
+    /// Whether its record can only be about one person.
+    is_certain: bool,
+}
+
+/// A value that may be the subject's by one record, and another person's by another.
+pub(super) struct Disputed {
+    pub(super) data_type: String,
+    /// Without its differences of spelling.
+    pub(super) value: String,
 }
 
 /// Finds the unlinked values of one session after another.
@@ -130,11 +139,12 @@ impl<'a> Survey<'a> {
         }
         let data_type = token.data_type.clone();
         let subjects = token.ownership.all();
-        self.candidates.push(Candidate { data_type, value, subjects });
+        let is_certain = token.ownership.certain > 0;
+        self.candidates.push(Candidate { data_type, value, subjects, is_certain });
     }
 
-    /// Counts the session whose tokens were added.
-    pub(super) fn end_session(&mut self, session: SessionId) {
+    /// Counts the session whose tokens were added. Returns the values that it leaves out, although they may be the subject's too.
+    pub(super) fn end_session(&mut self, session: SessionId) -> Vec<Disputed> {
         let candidates = std::mem::take(&mut self.candidates);
         let (linked, mut unlinked): (Vec<_>, Vec<_>) =
             candidates.into_iter().partition(|candidate| self.is_anothers(candidate));
@@ -147,6 +157,18 @@ impl<'a> Survey<'a> {
             self.found.entry(candidate.data_type).or_default().insert(candidate.value);
         }
         self.other_people.clear();
+        self.disputed(&linked)
+    }
+
+    /// Returns those of other people's values that are doubtfully the subject's, unless a record shows whose they are.
+    fn disputed(&self, others: &[Candidate]) -> Vec<Disputed> {
+        let settled: HashSet<&str> =
+            others.iter().filter(|one| one.is_certain).map(|one| one.value.as_str()).collect();
+        others
+            .iter()
+            .filter(|one| self.values.doubtful.contains(&one.value) && !settled.contains(one.value.as_str()))
+            .map(|one| Disputed { data_type: one.data_type.clone(), value: one.value.clone() })
+            .collect()
     }
 
     pub(super) fn finish(self) -> Unlinked {

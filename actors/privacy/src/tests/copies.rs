@@ -96,6 +96,26 @@ async fn a_number_in_somebody_elses_record_stays_and_is_named() {
 }
 
 #[tokio::test]
+async fn a_value_that_may_be_hers_or_his_stays_and_is_named() {
+    let event = |attendee: &str| {
+        let text = format!(
+            "BEGIN:VEVENT\nORGANIZER:mailto:cy@example.org\nATTENDEE:mailto:{attendee}\nDESCRIPTION:Call {PHONE}\nEND:VEVENT\n"
+        );
+        json!({ "text": text })
+    };
+    for (is_certainly_his, left) in [(false, vec![one("PHONE_NUMBER", Reason::OtherRecord)]), (true, vec![])]
+    {
+        let fixture = Fixture::new().await;
+        fixture.tokenized(SESSION, &event(ADA)).await;
+        fixture.tokenized(SESSION, &event("bob@example.org")).await;
+        if is_certainly_his {
+            fixture.tokenized(SESSION, &json!({ "email": "bob@example.org", "phone": PHONE })).await;
+        }
+        assert_eq!(fixture.erase(ADA).await.unwrap().still_reversible, left);
+    }
+}
+
+#[tokio::test]
 async fn a_listed_number_that_a_hold_keeps_is_named() {
     let fixture = Fixture::new().await;
     let tokens = fixture.tokenized(SESSION, &hers()).await;
