@@ -132,7 +132,15 @@ impl Reference {
 
     fn suggestion(&self, known: &[&str]) -> Option<String> {
         if let Some(prefix) = self.name.strip_suffix('*') {
-            let beginnings: Vec<&str> = known.iter().filter_map(|name| name.get(..prefix.len())).collect();
+            // A prefix that ends with a word is compared with whole words.
+            let length_in = |name: &str| match prefix.matches('_').count() {
+                words if prefix.ends_with('_') => {
+                    name.match_indices('_').nth(words - 1).map(|(at, _)| at + 1)
+                }
+                _ => Some(prefix.len()),
+            };
+            let beginnings: Vec<&str> =
+                known.iter().filter_map(|name| name.get(..length_in(name)?)).collect();
             return nearest(prefix, &beginnings).map(|beginning| format!("{beginning}*"));
         }
         // Imports put the server's name before a tool's own, and `server:` before its tag.
@@ -160,6 +168,7 @@ mod tests {
             ("read_file", r#"did you mean "files_read_file"?"#),
             ("mail_read", r#"did you mean "mail_read_inbox"?"#),
             ("fiels_*", r#"did you mean "files_*"?"#),
+            ("filess_*", r#"did you mean "files_*"?"#),
             ("transfer", "list them: aesp tool list"),
         ] {
             let reference = Reference::new(NameKind::Tool, name);

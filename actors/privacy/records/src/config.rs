@@ -29,6 +29,7 @@ use std::ops::Range;
 
 pub(crate) use self::changes::new_values;
 pub use self::commands::{option_key, password_option};
+pub(crate) use self::file::is_block_indicator;
 pub(crate) use self::signs::has_known_key;
 use aesp_record_model::{Input, Records};
 

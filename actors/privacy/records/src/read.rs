@@ -169,10 +169,8 @@ fn read_text<'t>(input: Input<'t, '_>, named: Option<Syntax>, depth: usize, reco
 fn read_unnamed<'t>(input: Input<'t, '_>, depth: usize, records: &mut Records<'t>) {
     let sections = sections::find(input);
     let syntax = sections.is_empty().then(|| Syntax::of(&input.text[input.start..]));
-    if syntax != Some(Syntax::Data)
-        && let Some(end) = outer_data::end(input)
-    {
-        read_plain(input.part(input.start..end), Some(Syntax::Data), depth, records);
+    if let Some((end, outer)) = outer_data::find(input, syntax) {
+        read_plain(input.part(input.start..end), Some(outer), depth, records);
         let rest = Input { start: end, ..input };
         read_sections(rest, &sections::find(rest), depth, records);
     } else if sections.is_empty() {

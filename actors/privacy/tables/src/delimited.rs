@@ -23,8 +23,8 @@ use super::{
 /// In the order in which they win a tie.
 const DELIMITERS: [u8; 4] = *b"\t;|,";
 const UNIT_SEPARATOR: u8 = 0x1f;
-/// How many line breaks a row may hold until the header is accepted.
-const MAX_SAMPLE_BREAKS: usize = 16;
+/// How many line breaks a header may hold.
+const MAX_HEADER_BREAKS: usize = 16;
 
 /// With the empty rows between them.
 const MAX_LINES_BELOW_TITLE: usize = 3;
@@ -107,7 +107,7 @@ impl Guess {
             quote: if line.starts_with('\'') { b'\'' } else { b'"' },
             is_spaced: tight * 3 < all,
             width: None,
-            max_breaks: MAX_SAMPLE_BREAKS,
+            max_breaks: MAX_HEADER_BREAKS,
         };
         Self { dialect, weight: if is_markup { 0 } else { all + tight } }
     }
@@ -130,6 +130,8 @@ fn read_in<'t>(dialect: Dialect, candidate: &Candidate<'t, '_>) -> Option<Table<
     if !is_header(&header) && !is_numbered {
         return None;
     }
+    // The search for a closing quote ends at the next quote, so it needs no limit to stay linear.
+    let dialect = Dialect { max_breaks: usize::MAX, ..dialect };
     let mut body = Body::new(Table::new(header), dialect, candidate.vocabulary);
     body.read(lines.clone(), SAMPLE_ROWS);
     if has_row_names(&body.table, candidate.line.text) {
@@ -141,7 +143,6 @@ fn read_in<'t>(dialect: Dialect, candidate: &Candidate<'t, '_>) -> Option<Table<
     if !is_confirmed(&body.table, dialect, candidate) {
         return None;
     }
-    body.dialect.max_breaks = usize::MAX;
     body.read(lines, usize::MAX);
     if !body.table.join_subheadings(candidate.vocabulary) && dialect.delimiter == b'\t' {
         tab_stops::align(&mut body.table);

@@ -106,6 +106,7 @@ impl Dialect {
         ahead.rest = opener.skip(1);
         let mut escapes = Escapes::Doubled(self.quote);
         let mut is_row_complete = None;
+        let mut has_whole_rows = false;
         let length = loop {
             let is_first_line = ahead.breaks == cursor.breaks;
             match self.closer(ahead.rest, is_first_line, &mut escapes) {
@@ -114,15 +115,17 @@ impl Dialect {
                 Closer::Later | Closer::Never => return None,
             }
             let next = ahead.lines.next()?;
-            // Two whole rows are more likely than a cell that looks like them.
-            if *is_row_complete.get_or_insert_with(|| self.width == Some(self.cells(opener.text, column)))
-                && self.width.is_some_and(|width| width > 1 && self.cells(next.text, 0) >= width)
-            {
-                return None;
-            }
+            has_whole_rows |= *is_row_complete
+                .get_or_insert_with(|| self.width == Some(self.cells(opener.text, column)))
+                && self.width.is_some_and(|width| width > 1 && self.cells(next.text, 0) >= width);
             ahead.rest = next;
             ahead.breaks += 1;
         };
+        // Two whole rows are more likely than a cell that looks like them, unless its row goes on as it must.
+        let later_cells = self.count_delimiters(ahead.rest.skip(length).text);
+        if has_whole_rows && (later_cells == 0 || self.width != Some(column + 1 + later_cells)) {
+            return None;
+        }
         let content = Slice::new(ahead.lines.text, opener.start + 1..ahead.rest.start + length).trim();
         ahead.rest = self.skip_padding(ahead.rest.skip(length + 1));
         *cursor = ahead;

@@ -54,7 +54,7 @@ pub use self::{
     quoted_cells::cell_length,
     row_shape::RowShape,
     shape::{is_prose, is_value},
-    sql::{ComposedString, passes_value},
+    sql::{ComposedString, leading_dump_end, passes_value},
 };
 use self::{
     lines::{Lines, Margin},

@@ -19,6 +19,9 @@ use self::{
 };
 use super::table::Row;
 
+const DUMP_OPENERS: [&str; 11] =
+    ["ALTER", "BEGIN", "COPY", "CREATE", "DROP", "INSERT", "LOCK", "PRAGMA", "SET", "START", "USE"];
+
 /// Adds a list of records for each run of statements that fill one table. Returns their ranges, in order.
 pub(super) fn read<'t>(input: Input<'t, '_>, records: &mut Records<'t>) -> Vec<Range<usize>> {
     if !may_have_rows(&input.text.as_bytes()[input.start..]) {
@@ -43,6 +46,21 @@ pub(super) fn read<'t>(input: Input<'t, '_>, records: &mut Records<'t>) -> Vec<R
     }
     dump.close();
     dump.ranges
+}
+
+/// Returns the end of the last row, if a text begins as a dump does. Its strings may hold code or patches.
+pub fn leading_dump_end(input: Input<'_, '_>) -> Option<usize> {
+    let mut lexer = Lexer::new(input, input.start);
+    let word = lexer.peek_word().text;
+    // Programs begin with `use` and `set` too.
+    let is_opening = DUMP_OPENERS.contains(&word)
+        || (lexer.take_keyword(&["create", "insert"]) && lexer.take_keyword(&["table", "into"]))
+        // The commands of psql, with which `pg_dump` begins.
+        || ["\\restrict ", "\\connect "].iter().any(|command| input.text[lexer.at..].starts_with(command));
+    if !is_opening {
+        return None;
+    }
+    read(input, &mut Records::default()).last().map(|statement| statement.end)
 }
 
 /// A value of SQL that is more than one string in ordinary quotes.
@@ -114,10 +132,10 @@ impl<'t> Dump<'_, 't> {
         if rows.iter().flat_map(Row::filled).next().is_none() {
             return;
         }
-        if self.open_table != Some(table) {
+        if self.open_table != Some(table.own) {
             self.close();
-            self.records.open(Some(Cow::Borrowed(table)), Container::List, start);
-            self.open_table = Some(table);
+            self.records.open(Some(Cow::Borrowed(table.own)), Container::List, start);
+            self.open_table = Some(table.own);
         }
         let created = if columns.is_empty() { self.schema.of(table) } else { None };
         for row in &rows {

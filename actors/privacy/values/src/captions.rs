@@ -18,6 +18,7 @@ const COLUMN_TYPES: [&str; 34] = [
     "category", "Int16", "Int32", "Int64", "Float64", "datetime64", "datetime64[ns]", "text", "keyword", "character varying",
     "nvarchar2", "nchar", "bpchar", "citext", "FixedString", "Utf8", "LargeUtf8", "large_string", "string[pyarrow]", "StringType()", "StringType",
 ];
+const STANDARDS: [&str; 7] = ["ISO8601", "ISO 8601", "ISO-8601", "RFC3339", "RFC 3339", "E.164", "E164"];
 /// These end the heading of a group of rows, and are nobody's surname.
 #[rustfmt::skip]
 const GROUPS: [&str; 22] = [
@@ -44,12 +45,12 @@ const PROGRAM_WORDS: [&str; 26] = [
     "agent", "bot", "plugin", "extension", "integration", "connector", "inspector", "dashboard", "portal", "gateway",
 ];
 
-/// Returns whether a value is a column's type: `varchar(40)`.
+/// Returns whether a value is a column's type, or the standard of its format: `varchar(40)`, `E.164`.
 pub fn is_column_type(value: &str) -> bool {
     let is_size = |size: &str| size.parse::<u16>().is_ok() || size.eq_ignore_ascii_case("max");
     match value.strip_suffix(')').and_then(|rest| rest.split_once('(')) {
         Some((name, size)) if !size.is_empty() => is_size(size) && is_among(&COLUMN_TYPES, name),
-        _ => COLUMN_TYPES.contains(&value),
+        _ => COLUMN_TYPES.contains(&value) || STANDARDS.contains(&value),
     }
 }
 

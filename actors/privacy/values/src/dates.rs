@@ -37,8 +37,11 @@ pub struct Date {
 }
 
 impl Date {
-    /// Returns the date whose year is a run of digits.
+    /// Returns the date whose year is a run of digits, or ends it.
     pub fn around(text: &str, digits: Range<usize>) -> Option<Self> {
+        if digits.len() == "02011981".len() {
+            return Self::of_digits(text, digits).filter(|date| date.is_valid(text));
+        }
         if !matches!(text.as_bytes()[digits.clone()], [b'1', b'9', _, _] | [b'2', b'0', _, _]) {
             return None;
         }
@@ -68,6 +71,21 @@ impl Date {
         let is_day = (1..=31).contains(&self.day);
         let is_month = (1..=12).contains(&self.month) || (self.is_ambiguous && self.day <= 12);
         is_day && is_month && begins_word(text.as_bytes(), self.span.start)
+    }
+
+    /// Reads `02011981`, as the names of files have it.
+    fn of_digits(text: &str, span: Range<usize>) -> Option<Self> {
+        let digits = &text[span.clone()];
+        let year = digits[4..].parse().ok().filter(|year| (1900..2100).contains(year))?;
+        let day = number(&digits[..2])?;
+        let month = number(&digits[2..4])?;
+        (!is_letter_at(text.as_bytes(), span.end)).then_some(Self {
+            span,
+            year,
+            month,
+            day,
+            is_ambiguous: true,
+        })
     }
 
     /// Reads `1981-Jan-02` and `1981 Jan 2`.

@@ -3,7 +3,7 @@
 /// Each English key with its translations.
 #[rustfmt::skip]
 pub static TRANSLATIONS: &[(&str, &str)] = &[
-    ("first name", "Vorname|Vornamen|Rufname|prénom|nombre de pila|primer nombre|segundo nombre|primeiro nome|nome próprio|nome di battesimo|\
+    ("first name", "Vorname|Vornamen|Rufname|prénom|prénom usuel|nombre de pila|primer nombre|segundo nombre|primeiro nome|nome próprio|nome di battesimo|\
         voornaam|voornamen|roepnaam|imię|imiona|förnamn|tilltalsnamn|kutsumanimi|fornavn|etunimi|etunimet|křestní jméno|keresztnév|prenume|отчество|по батькові|\
         下の名前|名字|メイ"),
     ("last name", "Nachname|Familienname|Familiennamen|Fam.-Name|married name|nom d'épouse|släktnamn|slektsnavn|Zuname|Geburtsname|Geb.-Name|Mädchenname|nom de famille|nom de naissance|nom d'usage|nom de jeune fille|apellido|\

@@ -33,6 +33,11 @@ pub fn is_id(text: &str, address: Range<usize>, name: &str) -> bool {
     is_key(if before.is_empty() && floor == 0 { name } else { before })
 }
 
+/// Returns whether a mail's header lists the ids of other mails.
+pub fn lists_ids(header: &str) -> bool {
+    header.eq_ignore_ascii_case("in-reply-to") || header.eq_ignore_ascii_case("references")
+}
+
 /// Returns where the author's address begins in an id that ends with it, as git's do: `20270104120000.812-1-ada@example.org`.
 pub fn address_in(id: &str) -> Option<usize> {
     let rest = id.trim_start_matches(|sign: char| sign.is_ascii_digit() || matches!(sign, '.' | '-'));

@@ -85,11 +85,12 @@ pub fn may_be_count(value: &str) -> bool {
     value.len() <= "99999".len() && !value.starts_with('0') && crate::plausible::is_digits(value)
 }
 
-/// Returns whether a number under `mobile` may be a figure beside those of other devices.
+/// Returns whether a number under `mobile` or `phone` may be a figure beside those of other devices.
 #[inline]
 pub fn may_count_devices(key: &str, value: &str) -> bool {
-    key.eq_ignore_ascii_case("mobile")
-        && value.len() <= "9999999".len()
+    let most_digits = if key.eq_ignore_ascii_case("mobile") { "9999999".len() } else { "999999".len() };
+    (key.eq_ignore_ascii_case("mobile") || key.eq_ignore_ascii_case("phone"))
+        && value.len() <= most_digits
         && !value.starts_with('0')
         && crate::plausible::is_digits(value)
 }

@@ -21,7 +21,7 @@ const fn distinct(name: &'static str, description: &'static str, shape: &'static
 #[rustfmt::skip]
 pub(super) static ROWS: &[Row] = &[
     id("US_SSN", "a US social security number", r"\d{3}[ .-]?\d\d[ .-]?\d{4}").alone(0.85, r"\d{3}-\d\d-\d{4}").check(checksums::us_ssn)
-        .context("ssn|social security").fields("ssn|social security|ss number|ss no|soc sec|soc security|social sec").examples(&["«536-90-4399»", "my SSN is «536904399»", "536904399", "666-90-4399", "536-00-4399"]),
+        .context("ssn|social security").fields("ssn|social security|ss number|ss num|ss no|soc sec|soc security|social sec").examples(&["«536-90-4399»", "my SSN is «536904399»", "536904399", "666-90-4399", "536-00-4399"]),
     id("US_ITIN", "a US taxpayer identification number", r"9\d\d[ -]?\d\d[ -]?\d{4}").alone(0.8, r"9\d\d-(?:5\d|6[0-5]|7\d|8[0-8]|9[0-24-9])-\d{4}")
         .check(|value| !captions::is_input_mask(value)).named("itin").examples(&["«912-70-1234»", "912-93-1234", "999-99-9999"]),
     id("US_PASSPORT", "a US passport number", r"[A-Z\d]\d{8}").named("us passport|u.s. passport").examples(&["US passport «A12345678»", "A12345678"]),
@@ -30,7 +30,7 @@ pub(super) static ROWS: &[Row] = &[
         .weak_fields("lic no|lic num|dl|drivers|license number|license no|license num|license nr|licence number|licence no|licence num|licence nr")
         .examples(&["driver's license «D123-4567-8901»", "driver's license since 2019"]),
     id("UK_NINO", "a UK national insurance number", r"[A-Z]{2} ?\d\d ?\d\d ?\d\d ?[A-D]").alone(0.6, r"[A-CEGHJ-PR-TW-Z][A-CEGHJ-NPR-TW-Z]\d{6}[A-D]")
-        .context("nino|national insurance|ni number|n.i. number|n.i. no|n.i.").fields("ni|nino|national insurance|ni number|nat ins|natl insurance").examples(&["«AB123456C»", "National Insurance «AB 12 34 56 C»", "DQ123456C"]),
+        .context("ni|nino|national insurance|ni number|n.i. number|n.i. no|n.i.").fields("ni|nino|national insurance|ni number|nat ins|natl insurance").examples(&["«AB123456C»", "National Insurance «AB 12 34 56 C»", "DQ123456C"]),
     id("CA_SIN", "a Canadian social insurance number", r"\d{3}[ -]?\d{3}[ -]?\d{3}").check(checksums::luhn).named("sin|social insurance")
         .examples(&["SIN «130 692 544»", "SIN 130 692 545"]),
     id("AU_TFN", "an Australian tax file number", r"\d{3}[ -]?\d{3}[ -]?\d{3}").check(checksums::au_tfn).named("tfn|tax file")

@@ -50,14 +50,18 @@ pub(super) fn implied_key(heading: &str, value: &str) -> Option<&'static str> {
     if heading.eq_ignore_ascii_case("account") && plausible::is_digits(value) {
         Some("acct")
     } else {
-        let is_national = plausible::plain_national_phone(value) && (asks_for_phone(heading) || is_for_calls(heading));
+        let is_national =
+            plausible::plain_national_phone(value) && (asks_for_phone(heading) || is_for_calls(heading));
         (is_national || (is_american() && heading != "contact" && is_for_calls(heading))).then_some("phn")
     }
 }
 
 /// Returns whether any value under a heading may be a person's number, or show that another is.
 pub(super) fn may_ask_for_number(heading: &str) -> bool {
-    heading.eq_ignore_ascii_case("account") || asks_for_phone(heading) || is_for_calls(heading) || names_sort_code(heading)
+    heading.eq_ignore_ascii_case("account")
+        || asks_for_phone(heading)
+        || is_for_calls(heading)
+        || names_sort_code(heading)
 }
 
 fn is_for_calls(heading: &str) -> bool {
@@ -66,7 +70,8 @@ fn is_for_calls(heading: &str) -> bool {
 }
 
 fn asks_for_phone(heading: &str) -> bool {
-    is_among(&["number", "nummer", "num", "home", "work", "office"], heading) || unlisted::has_word(heading, "reach")
+    is_among(&["number", "nummer", "num", "home", "work", "office"], heading)
+        || unlisted::has_word(heading, "reach")
 }
 
 /// Returns whether a key is that of a British bank's branch. The `Account` beside it is a bank account.

@@ -7,7 +7,7 @@ use aesp_data_types::{
     member_names::Uses,
 };
 use aesp_decode::json::Shape;
-use aesp_values::{given_names, postal};
+use aesp_values::{given_names, message_ids, postal};
 
 use super::{Label, Labels, Note, Scope, documents::Document, questions};
 
@@ -132,7 +132,7 @@ impl<'d> Members<'d> {
         let naming = Naming { label, member: member.number, source };
         if name == "text" {
             self.text = may_label(Uses::KIND, naming.label.key).then_some(naming);
-        } else if may_label(uses, naming.label.key) {
+        } else if may_label(uses, naming.label.key) || message_ids::lists_ids(&naming.label.text) {
             self.offer(naming);
         }
     }

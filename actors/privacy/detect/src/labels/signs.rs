@@ -6,7 +6,7 @@ use aesp_data_types::{
     keys::{Key, Keys},
     member_names::Uses,
 };
-use aesp_values::plausible::is_digits;
+use aesp_values::{message_ids, plausible::is_digits};
 
 use super::{
     COOKIES, HTTP_ONLY, MAX_LABEL_BYTES, NAMING, SENSITIVE, cards, codings, documents, is_cell_value,
@@ -166,5 +166,5 @@ fn key_of<'d>(keys: &'d Keys, text: &str) -> Key<'d> {
 
 fn is_named_key(uses: Uses, key: Key<'_>, text: &str) -> bool {
     let uses = if uses.has(NAMING) { uses } else { Uses::KIND };
-    records::may_label(uses, key) || records::is_secret_kind(uses, text)
+    records::may_label(uses, key) || records::is_secret_kind(uses, text) || message_ids::lists_ids(text)
 }

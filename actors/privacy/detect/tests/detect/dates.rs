@@ -7,7 +7,7 @@ fn a_hidden_date_of_birth_is_found_in_any_usual_spelling() {
     #[rustfmt::skip]
     let spellings = [
         "1980-03-25", "1980/3/25", "25.03.1980", "25.3.1980", "25. 3. 1980", "3/25/1980", "03/25/1980", "25th of March 1980", "Mar. 25, 1980",
-        "25-MAR-1980", "25. März 1980",
+        "25-MAR-1980", "25. März 1980", "25031980", "03251980",
     ];
     for first in spellings {
         let later = after(&format!("dob;plan\n{first};gold\n"));

@@ -171,3 +171,31 @@ fn a_literal_in_any_function_of_an_update_has_its_columns_key() {
         "UPDATE users SET password = crypt('«PASSWORD hunter22x»', gen_salt('bf')), last_name = COALESCE('«PERSON Trew»', last_name);",
     ]);
 }
+
+#[test]
+fn a_row_has_the_columns_of_its_own_table_however_that_was_made() {
+    check_texts(&[
+        "CREATE TABLE hr.users(id int,last_name text);\nCREATE TABLE shop.users(id int,plan text);\n\
+         INSERT INTO hr.users VALUES(1,'«PERSON Velkov»');\nINSERT INTO shop.users VALUES(1,'Gold');\n",
+        "CREATE TABLE public.users(id int,last_name text);\nINSERT INTO users VALUES(1,'«PERSON Velkov»');\n",
+        "CREATE VIRTUAL TABLE s USING fts5(id,last_name);\nINSERT INTO s VALUES(1,'«PERSON Velkov»');\n",
+        "CREATE TABLE s(id int IDENTITY(1,1),last_name text,plan text);\nINSERT INTO s VALUES('«PERSON Velkov»','Gold');\n\
+         INSERT INTO s VALUES(7,'«PERSON Zwirner»','Gold');\n",
+        "COPY staff (id,last_name) FROM stdin WITH (FORMAT csv);\n1,«PERSON Velkov»\n\\.\n",
+        "COPY staff (id, last_name) FROM stdin WITH (FORMAT csv, DELIMITER ';');\n1;«PERSON Velkov»\n\\.\n",
+    ]);
+}
+
+#[test]
+fn a_patch_or_a_program_in_a_string_leaves_the_other_rows_their_keys() {
+    for note in [
+        "see\n@@ -1 +1 @@\n-a\n+b",
+        "\nimport json\nimport sys\nimport typing\n\ndef run():\n    pass",
+        "```sh\nls\n```\n```",
+    ] {
+        check_texts(&[&format!(
+            "-- A dump\nBEGIN TRANSACTION;\nCREATE TABLE t(note,last_name);\nINSERT INTO t VALUES('{note}','«PERSON Haverkamp»');\n\
+             INSERT INTO t VALUES('ok','«PERSON Velkov»');\nCOMMIT;\n"
+        )]);
+    }
+}

@@ -197,3 +197,15 @@ fn a_file_keeps_its_findings_behind_a_mark_or_a_blank_line_and_in_a_diff() {
         check_texts(&[&format!("\u{feff}{file}"), &format!("\n{file}"), &diff]);
     }
 }
+
+#[test]
+fn a_comment_or_a_suffix_leaves_a_value_its_key() {
+    check_texts(&[
+        "last_name:\n  # old\n  «PERSON Velkov»\naccount_number:\n  # checked\n  # twice\n  «US_BANK_NUMBER 44881273»\n",
+        "class A { long accountNumber = «US_BANK_NUMBER 44881273»L; }",
+        "fn main() {\n    let account_number = «US_BANK_NUMBER 44881275»u64;\n}\n",
+        "Velkov, NI «UK_NINO JK 48 21 90 B», on leave",
+        "region,phone,tablet\nEU,120400,33200\nUS,139000,31000\n",
+        "{\"phone\": \"E.164\", \"dob\": \"ISO8601\"}",
+    ]);
+}

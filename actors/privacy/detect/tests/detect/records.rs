@@ -344,3 +344,14 @@ fn an_address_in_a_url_or_a_message_is_in_the_record_of_its_event() {
     let events = r#"[{"url":"/reset?email=a%40x.org","ip":"198.51.100.5"},{"msg":"user=b@x.org failed","ip":"198.51.100.6"}]"#;
     check(&[(events, "aabb")], str::to_owned);
 }
+
+#[test]
+fn the_record_of_a_flattened_setting_has_all_its_lines() {
+    for item in ["users.0.", "users[0]."] {
+        let hers =
+            format!("{item}diagnosis=asthma\n{item}last_name=Velkov\n{item}email=v@x.org\n{item}plan=gold");
+        let his = hers.replace('0', "1").replace("v@", "w@");
+        let json = json!(format!("{hers}\n{his}\n")).to_string();
+        assert_eq!(json[scan(&json)[0].record_span.clone()], hers.replace('\n', "\\n"));
+    }
+}

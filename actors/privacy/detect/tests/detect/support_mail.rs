@@ -17,7 +17,8 @@ fn the_id_of_a_mail_is_no_address() {
         "References: «EMAIL_ADDRESS els7@example.org»",
     ]);
     let mail = r#"{"internetMessageId":"<a1@example.org>","in_reply_to":"<a0@example.org>","references":"<a2@example.org> <a3@example.org>",
-        "headers":[{"name":"Message-ID","value":"<a1@example.org>"},
+        "headers":[{"name":"Message-ID","value":"<a1@example.org>"},{"name":"In-Reply-To","value":"<a0@example.org>"},
+        {"name":"References","value":"<a2@example.org> <a3@example.org>"},
         {"name":"To","value":"<els7@example.org>"}]}"#;
     let found = Detector::builtin().scan(mail.as_bytes(), &Hints::default()).unwrap();
     assert_eq!(Vec::from_iter(found.iter().map(|one| one.value.as_str())), ["els7@example.org"]);

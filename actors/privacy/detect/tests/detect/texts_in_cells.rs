@@ -72,3 +72,28 @@ fn an_address_block_may_begin_right_after_a_tag() {
         "<note>Heron Bakery\n12 Fore Street\nTruro TR1 2AB</note>",
     ]);
 }
+
+#[test]
+fn a_quoted_cell_of_any_length_leaves_the_other_cells_their_keys() {
+    for lines in [1, 17, 800] {
+        let note = "The printer is broken, again.\n".repeat(lines);
+        check_texts(&[&format!(
+            "id,description,last_name\n1,\"{note}\",«PERSON Velkov»\n2,ok,«PERSON Zwirner»\n"
+        )]);
+    }
+}
+
+#[test]
+fn code_in_a_value_leaves_the_later_values_their_keys() {
+    let code = ["import json", "import sys", "def run(rows):", "    return send(rows,"];
+    let indented = |indent: &str| code.map(|line| format!("{indent}{line}\n")).concat();
+    check_texts(&[
+        &format!(
+            "<rows>\n<row>\n<note>\n{}</note>\n<last_name>«PERSON Velkov»</last_name>\n</row>\n</rows>\n",
+            indented("")
+        ),
+        &format!("- note: |2-\n{}  last_name: «PERSON Velkov»\n", indented("      ")),
+        &format!("[user]\nnote =\n{}last_name = «PERSON Velkov»\n", indented("\t")),
+        "id\tnote\tlast_name\tplan\n1\t\"\t\texit 1\n\t\t\t;;\"\t«PERSON Velkov»\tgold\n",
+    ]);
+}

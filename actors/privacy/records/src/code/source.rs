@@ -36,6 +36,9 @@ use crate::option_key;
 /// A longer string is no key.
 const MAX_KEY_BYTES: usize = 64;
 const MAX_NAME_BYTES: usize = 128;
+/// The types that an integer may end with.
+const INTEGER_SUFFIXES: [&str; 11] =
+    ["ULL", "LL", "UL", "L", "n", "_i64", "_u64", "i64", "u64", "i32", "u32"];
 /// In round brackets, a line that begins with one of these continues Python's expression.
 const CONTINUING_WORDS: [&[u8]; 3] = [b"or ", b"if ", b"else "];
 
@@ -298,7 +301,10 @@ impl<'t> Reader<'t, '_, '_> {
     }
 
     fn number(&mut self, token: &Token) {
-        let number = &self.input.text[token.inside.clone()];
+        let written = &self.input.text[token.inside.clone()];
+        let number =
+            INTEGER_SUFFIXES.iter().find_map(|suffix| written.strip_suffix(suffix)).unwrap_or(written);
+        let token = &Token { inside: token.inside.start..token.inside.start + number.len(), ..*token };
         let is_telling = match self.frame.clause.key() {
             // A string is no number: Protocol Buffers number their fields so.
             Some(_) if matches!(self.frame.clause.receiver, Some("string" | "bytes")) => false,

@@ -425,7 +425,7 @@ fn is_collection(value: &str) -> bool {
 }
 
 /// Returns whether a value is YAML's `|`, `>-` or the like.
-fn is_block_indicator(value: &str) -> bool {
+pub(crate) fn is_block_indicator(value: &str) -> bool {
     value
         .strip_prefix(['|', '>'])
         .is_some_and(|rest| rest.len() <= 2 && rest.bytes().all(|byte| b"+-123456789".contains(&byte)))

@@ -1,18 +1,36 @@
-//! Recognises the data files whose values hold code: a table of tickets, a workflow with its scripts, a feed.
+//! Recognises the data files whose values hold code: a table of tickets, a dump, a workflow with its scripts, a feed.
 //!
 //! Cut at a code fence or read as source code, such a file would lose the keys of all that follows.
 
-use aesp_record_model::{Input, words::begins_with};
+use aesp_record_model::{
+    Input,
+    words::{begins_with, is_among},
+};
 
-use crate::code::{self, Syntax};
+use crate::{
+    code::{self, Language, Syntax},
+    config::is_block_indicator,
+};
 
-const BLOCK_INDICATORS: [&str; 5] = [" |", " |-", " |+", " >", " >-"];
+/// A page or a component that begins with one of these has scripts and expressions of its own.
+const PAGE_ROOTS: [&str; 10] =
+    ["html", "head", "body", "script", "style", "template", "div", "form", "section", "main"];
 /// With blank ones.
 const MAX_TITLE_LINES: usize = 3;
 const MAX_TITLE_BYTES: usize = 256;
 
-/// Returns the end of the table, JSON, YAML or XML that a text begins with.
-pub(super) fn end(input: Input<'_, '_>) -> Option<usize> {
+/// Returns the end and the syntax of the file that a text begins with, if its values have misled the guess of the whole text's syntax.
+pub(super) fn find(input: Input<'_, '_>, guessed: Option<Syntax>) -> Option<(usize, Syntax)> {
+    const SQL: Syntax = Syntax::Source(Language::Sql);
+    if guessed == Some(Syntax::Data) {
+        return None;
+    }
+    let dump_end = if guessed == Some(SQL) { None } else { aesp_tables::leading_dump_end(input) };
+    dump_end.map(|end| (end, SQL)).or_else(|| Some((end(input)?, Syntax::Data)))
+}
+
+/// Returns the end of the table, JSON, YAML, INI or XML that a text begins with.
+fn end(input: Input<'_, '_>) -> Option<usize> {
     if input.text[input.start..].trim_start_matches('\u{feff}').starts_with("<?xml ") {
         return Some(input.text.len());
     }
@@ -20,7 +38,9 @@ pub(super) fn end(input: Input<'_, '_>) -> Option<usize> {
         .or_else(|| code::printed_end(input))
         .or_else(|| html_table_end(input))
         .or_else(|| fenced_cell_end(input))
+        .or_else(|| element_end(input))
         .or_else(|| yaml_end(input))
+        .or_else(|| ini_end(input))
         .or_else(|| titled_table_end(input))
 }
 
@@ -76,6 +96,40 @@ fn last_row_end(text: &str) -> Option<usize> {
     ends.filter_map(|tag| Some(text.rfind(tag)? + tag.len())).max()
 }
 
+/// Returns the end of a text that is one element of XML. JSX has expressions in its attributes.
+fn element_end(input: Input<'_, '_>) -> Option<usize> {
+    let text = input.text[input.start..].trim_ascii();
+    let (root, _) = text.strip_prefix('<')?.split_once(['>', ' ', '\n', '\r'])?;
+    let (_, last) = text.trim_end_matches(['-', '\n', '\r']).strip_suffix('>')?.rsplit_once("</")?;
+    (last == root && !is_among(&PAGE_ROOTS, root) && !text.contains("={")).then_some(input.text.len())
+}
+
+/// Returns the end of the sections that a text begins with, if a value in them has several lines.
+fn ini_end(input: Input<'_, '_>) -> Option<usize> {
+    let text = &input.text[input.start..];
+    let is_section = |line: &str| line.starts_with('[') && line.trim_ascii_end().ends_with(']');
+    let is_remark = |line: &str| line.starts_with(['#', ';']) || line.trim_ascii().is_empty();
+    let is_in_key = |sign: char| sign.is_alphanumeric() || "_-. ".contains(sign);
+    let is_entry = |line: &str| line.trim_start_matches(is_in_key).starts_with('=');
+    if !text.lines().find(|line| !is_remark(line)).is_some_and(is_section) {
+        return None;
+    }
+    let mut end = input.start;
+    let mut has_entry = false;
+    let mut is_continued = false;
+    for line in text.split_inclusive('\n') {
+        if line.starts_with([' ', '\t']) {
+            is_continued |= has_entry;
+        } else if is_entry(line) {
+            has_entry = true;
+        } else if !is_section(line) && !is_remark(line) {
+            break;
+        }
+        end += line.len();
+    }
+    is_continued.then_some(end)
+}
+
 /// Only a scalar of several lines can hold lines of code.
 fn yaml_end(input: Input<'_, '_>) -> Option<usize> {
     let mut end = input.start;
@@ -108,6 +162,6 @@ fn leaves_quote_open(line: &str) -> bool {
 
 fn begins_block(line: &str) -> bool {
     let line = line.trim_ascii();
-    let head = BLOCK_INDICATORS.iter().find_map(|indicator| line.strip_suffix(indicator));
+    let head = line.rsplit_once(' ').filter(|(_, last)| is_block_indicator(last)).map(|(head, _)| head);
     head.is_some_and(|head| head.ends_with(':') || head == "-")
 }

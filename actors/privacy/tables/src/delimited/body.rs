@@ -45,7 +45,7 @@ enum Gap {
 
 pub(super) struct Body<'t, 'v> {
     pub(super) table: Table<'t>,
-    pub(super) dialect: Dialect,
+    dialect: Dialect,
     /// How many headings aren't empty.
     named: usize,
     /// How many headings the vocabulary knows.

@@ -44,9 +44,27 @@ impl Verb {
     }
 }
 
+/// The last two parts of a name such as `shop.dbo.users`.
+#[derive(Clone, Copy)]
+pub(super) struct TableName<'t> {
+    /// Empty if the name has one part.
+    pub(super) schema: &'t str,
+    pub(super) own: &'t str,
+}
+
+impl<'t> TableName<'t> {
+    fn bare(own: &'t str) -> Self {
+        Self { schema: "", own }
+    }
+
+    /// Adds the next part. BigQuery quotes the whole path as one.
+    fn followed_by(self, part: &'t str) -> Self {
+        part.split('.').fold(self, |name, own| Self { schema: name.own, own })
+    }
+}
+
 pub(super) struct Statement<'t> {
-    /// The table's name, without its schema's.
-    pub(super) table: &'t str,
+    pub(super) table: TableName<'t>,
     pub(super) columns: Vec<Cow<'t, str>>,
     pub(super) rows: Vec<Row<'t>>,
 }
@@ -65,7 +83,8 @@ impl<'t> Statement<'t> {
     fn insert(lexer: &mut Lexer<'t>) -> Option<Self> {
         while lexer.take_keyword(&INSERT_MODIFIERS) {}
         // In a `MERGE`, the table is named before.
-        let table = if lexer.clone().take_sign(b'(') { "rows" } else { qualified_name(lexer)? };
+        let table =
+            if lexer.clone().take_sign(b'(') { TableName::bare("rows") } else { qualified_name(lexer)? };
         if lexer.take_keyword(&["as"]) {
             qualified_name(lexer)?;
         }
@@ -88,7 +107,7 @@ impl<'t> Statement<'t> {
     }
 
     /// Parses an `INSERT` whose first line is cut, as in the heading of a diff's hunk. `head` stands before its columns.
-    fn cut(table: &'t str, mut head: Lexer<'t>, lexer: &mut Lexer<'t>) -> Option<Self> {
+    fn cut(table: TableName<'t>, mut head: Lexer<'t>, lexer: &mut Lexer<'t>) -> Option<Self> {
         let mut below = head.clone();
         below.at += head.text[head.at..].bytes().take(MAX_CUT_BYTES).position(|byte| byte == b'\n')?;
         if !head.take_sign(b'(') || !below.is_at_row() {
@@ -133,7 +152,7 @@ impl<'t> Statement<'t> {
         }
         let open = head.rfind('(')?;
         let name = head[..open].trim_ascii_end().trim_end_matches(['"', '`', ']']);
-        let table = name.rsplit(|sign: char| !sign.is_alphanumeric() && sign != '_').next()?;
+        let table = TableName::bare(name.rsplit(|sign: char| !sign.is_alphanumeric() && sign != '_').next()?);
         let mut list = lexer.clone();
         list.text = head;
         list.at = open;
@@ -153,10 +172,11 @@ impl<'t> Statement<'t> {
             return None;
         }
         let options = options.to_ascii_lowercase();
-        let is_csv = options.contains("csv");
+        let delimiter = named_delimiter(&options);
+        let is_csv = options.contains("csv") || delimiter.is_some();
         let width = (!columns.is_empty()).then_some(columns.len());
-        let dialect =
-            Dialect { delimiter: b',', quote: b'"', is_spaced: false, width, max_breaks: usize::MAX };
+        let delimiter = delimiter.unwrap_or(b',');
+        let dialect = Dialect { delimiter, quote: b'"', is_spaced: false, width, max_breaks: usize::MAX };
         let mut lines = Lines::new(lexer.text, lexer.at, lexer.margin);
         lines.nth(usize::from(options.contains("header")));
         let mut rows = Vec::new();
@@ -185,22 +205,30 @@ impl<'t> Statement<'t> {
     }
 }
 
-/// Takes a name such as `shop.dbo.users`, and returns its last part.
-pub(super) fn qualified_name<'t>(lexer: &mut Lexer<'t>) -> Option<&'t str> {
+/// Takes a name such as `shop.dbo.users`.
+pub(super) fn qualified_name<'t>(lexer: &mut Lexer<'t>) -> Option<TableName<'t>> {
     if Verb::of(lexer.peek_word().text).is_some() {
         return None;
     }
     // SQL Server marks temporary tables and variables.
     while lexer.take_sign(b'#') || lexer.take_sign(b'@') {}
-    let mut name = lexer.name()?;
+    let mut name = TableName::bare("").followed_by(lexer.name()?);
     while lexer.text[lexer.at..].starts_with('.')
         && !lexer.text[lexer.at + 1..].starts_with(char::is_whitespace)
     {
         lexer.at += 1;
-        name = if lexer.take_sign(b'*') { "*" } else { lexer.name()? };
+        name = name.followed_by(if lexer.take_sign(b'*') { "*" } else { lexer.name()? });
     }
-    // BigQuery quotes the whole path.
-    name.rsplit('.').next()
+    Some(name)
+}
+
+/// Returns the sign that the options of `COPY` name, in lower case: `delimiter ';'`.
+fn named_delimiter(options: &str) -> Option<u8> {
+    let (_, rest) = options.split_once("delimiter ")?;
+    match rest.trim_start_matches("as ").as_bytes() {
+        [b'\'', sign, b'\'', ..] if sign.is_ascii_punctuation() => Some(*sign),
+        _ => None,
+    }
 }
 
 /// Takes the columns in parentheses, if there are any.

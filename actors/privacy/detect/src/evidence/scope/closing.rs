@@ -106,6 +106,10 @@ impl<'d> Evidence<'d> {
         }
         let may_be_part = is_marked || (is_record && scope.position.is_some());
         if !may_be_part {
+            if member.shape == Shape::Scalar && !scope.has_plain_name {
+                let span = extent.in_input(extent.value.start)..extent.in_input(extent.value.end);
+                flattened::add(&mut outer.flattened, &mut self.parts, member.name(), span);
+            }
             return;
         }
         if self.fields.is_empty() {
@@ -186,6 +190,8 @@ impl<'d> Evidence<'d> {
         let span = extent.in_input(extent.value.start)..extent.in_input(end);
         if member.shape == Shape::Scalar && !scope.has_plain_name {
             flattened::add(&mut outer.flattened, &mut self.parts, name, span.clone());
+        } else if let Some(item) = scope.flattened {
+            flattened::widen(item, &mut self.parts, name, span.clone());
         }
         if qualifier != Qualifier::None {
             self.qualified.push(Qualified { span: span.clone(), qualifier });

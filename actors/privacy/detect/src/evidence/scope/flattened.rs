@@ -9,6 +9,8 @@ use crate::{evidence::names::HASHER, one_person::is_plain_key, parts::Part};
 pub(super) struct Item {
     /// A hash of its list's name and its index.
     name: u64,
+    /// A hash of the list's name alone.
+    list: u64,
     /// The index of its part.
     part: usize,
 }
@@ -22,14 +24,23 @@ fn item_of(key: &str) -> Option<&str> {
     (is_member && !is_plain_key(list.rsplit('.').next()?)).then(|| &key[..key.len() - rest.len()])
 }
 
-/// Adds a member's value to the last item, or begins the next.
+/// Adds a member to the last item, or begins the next.
 pub(super) fn add(last: &mut Option<Item>, parts: &mut Vec<Part>, key: &str, value: Range<usize>) {
-    let Some(name) = item_of(key).map(|item| HASHER.hash_one(item)) else { return };
+    let Some(item) = item_of(key) else { return };
+    let name = HASHER.hash_one(item);
     match last {
         Some(item) if item.name == name => parts[item.part].span.end = value.end,
         _ => {
-            *last = Some(Item { name, part: parts.len() });
+            let list = item.trim_end_matches(|sign: char| sign.is_ascii_digit() || "[._".contains(sign));
+            *last = Some(Item { name, list: HASHER.hash_one(list), part: parts.len() });
             parts.push(Part::line(value));
         }
+    }
+}
+
+/// Gives an item the whole span of a record that is named after its list. The reader of settings makes one of each item's lines.
+pub(super) fn widen(item: Item, parts: &mut [Part], name: &str, record: Range<usize>) {
+    if item.list == HASHER.hash_one(name) {
+        parts[item.part] = Part::line(record);
     }
 }

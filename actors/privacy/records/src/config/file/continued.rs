@@ -20,13 +20,16 @@ const NOT_LABELS: [&str; 11] =
 impl<'t> Reader<'t, '_> {
     /// Returns the next line, if it is only text.
     fn text_below(&self) -> Option<Line> {
-        let next = self.lines.clone().next()?;
+        self.lines.clone().next().filter(|next| self.is_text(next))
+    }
+
+    fn is_text(&self, next: &Line) -> bool {
         let is_text =
-            next.kind == Kind::Content && !next.is_item && !next.begins_file && !self.is_entry(&next);
+            next.kind == Kind::Content && !next.is_item && !next.begins_file && !self.is_entry(next);
         let written = &self.input.text[next.content..next.end];
         let is_heading = section(written).is_some()
             || (self.numbered.is_some() && boundaries::numbered_heading(written) == self.numbered);
-        (is_text && !is_heading).then_some(next)
+        is_text && !is_heading
     }
 
     /// Returns the value on the line below its key.
@@ -36,12 +39,16 @@ impl<'t> Reader<'t, '_> {
         if !is_label || !(head.is_known(self.input) || self.blocks.may_be_in_secret()) {
             return None;
         }
-        let next = self.text_below()?;
+        let mut below = self.lines.clone();
+        let is_inner_comment = |next: &Line| next.kind == Kind::Comment && next.indent > line.column();
+        let next = below.find(|next| !is_inner_comment(next)).filter(|next| self.is_text(next))?;
         let is_indented = next.indent > line.column();
         if next.indent < line.indent || (head.sign != Sign::Colon && !is_indented) {
             return None;
         }
-        self.lines.next();
+        while let Some(comment) = self.lines.next().filter(is_inner_comment) {
+            self.scan(comment.start..comment.end);
+        }
         let head = Head { value: next.content, sign: Sign::Colon, ..*head };
         let context = if is_indented { Context::Block } else { Context::Alone };
         let value = self.scalar(self.input.part(next.content..next.end), &head, context)?;
