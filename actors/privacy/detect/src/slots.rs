@@ -12,6 +12,8 @@ use crate::{Detector, Error, Finding, Place, as_scanned};
 const NEW_TEXTS: [&str; 4] = ["/newText", "/new_text", "/new_string", "/new_str"];
 const OLD_TEXTS: [&str; 4] = ["/oldText", "/old_text", "/old_string", "/old_str"];
 const PATHS: [&str; 2] = ["path", "file_path"];
+/// How far before a value the quote of its attribute is sought.
+const MAX_BEFORE_BYTES: usize = 1024;
 
 /// The slots of a document's findings. The document is read when the first one is needed.
 pub struct Slots<'a> {
@@ -54,12 +56,15 @@ impl<'a> Slots<'a> {
         }
         let slots = self.found.get_or_init(|| self.read(slots_in));
         let slot = slots.get(self.index(finding)).copied().unwrap_or(Slot::Plain);
-        let is_new_piece = slot == Slot::Plain && finding.depth == 1 && is_in(&NEW_TEXTS, finding);
+        if finding.depth == 1 && is_in(&NEW_TEXTS, finding) && !self.is_replaced(finding, slot) {
+            let start = finding.span.start;
+            return slot.in_piece_of(self.path(), &self.json[start.saturating_sub(MAX_BEFORE_BYTES)..start]);
+        }
         let by_path = || Slot::in_file(self.path());
         // A table of one column has no delimiter that shows its format.
         let is_in_column =
             slot == Slot::Plain && finding.pointer == "/content" && matches!(by_path(), Slot::InCell(_));
-        if is_in_column || (is_new_piece && !self.is_replaced(finding, slot)) { by_path() } else { slot }
+        if is_in_column { by_path() } else { slot }
     }
 
     /// Returns whether a shell or Make would change a value that is written so in a finding's place.
@@ -193,6 +198,29 @@ mod tests {
             let json = json!({ "path": path, "content": content }).to_string().into_bytes();
             let findings = Detector::builtin().scan(&json, &Hints::default()).unwrap();
             assert_eq!(Slots::new(&json, &findings).of(&findings[0]), slot);
+        }
+    }
+
+    #[test]
+    fn a_piece_of_an_edit_is_written_in_the_format_of_its_file() {
+        for (path, piece, value, written) in [
+            ("a.csv", "\"§\"", "2 \"Mill\" Road\nCork", Some("2 \"\"Mill\"\" Road\nCork")),
+            ("a.tsv", "\"§\"", "Bob \"B\" Tammen", None),
+            ("a.xml", "ship=\"§\"", "Rose & \"Crown\"", Some("Rose &amp; &quot;Crown&quot;")),
+            ("a.html", "title=\"Ann's friend §\"", "Rose & Crown", Some("Rose &amp; Crown")),
+            ("web.config", "key='Pw' value='§'", "a&'b", Some("a&amp;&#39;b")),
+            ("a.html", "const name = \"§\";", "Rose & Crown", Some("Rose & Crown")),
+            ("a.sql", "1,'§');", "O'Rourke", None),
+            ("a.sql", "1,'§');", "Rourke, Ann", Some("Rourke, Ann")),
+            ("a.py", "add(1,'§')", "O'Rourke", None),
+            ("a.py", "1,\"§\"", "Bob \"B\"", Some("Bob \\\"B\\\"")),
+        ] {
+            let piece = piece.replace('§', "<PERSON_0123456789abcdef>");
+            let edits = json!([{ "oldText": "TBD", "newText": piece }]);
+            let json = json!({ "path": path, "edits": edits }).to_string().into_bytes();
+            let findings = Detector::builtin().scan(&json, &Hints::default()).unwrap();
+            let slot = Slots::new(&json, &findings).of(&findings[0]);
+            assert_eq!(slot.write(value).as_deref(), written, "{piece} in {path}: {slot:?}");
         }
     }
 

@@ -5,6 +5,7 @@ mod expansion;
 mod hl7;
 mod json;
 mod line;
+mod pieces;
 mod raw;
 mod slot;
 mod sql;

@@ -82,18 +82,6 @@ pub enum Slot {
 }
 
 impl Slot {
-    /// Returns the slot of a value in a piece of a file that is too short to show its format, by the file's name.
-    #[must_use]
-    pub fn in_file(path: &str) -> Self {
-        match path.rsplit('.').next().unwrap_or_default().to_ascii_lowercase().as_str() {
-            "csv" => Self::InCell(','),
-            "tsv" => Self::InCell('\t'),
-            "json" | "jsonl" => Self::DoubleQuoted,
-            "xml" | "html" | "htm" => Self::Element,
-            _ => Self::Plain,
-        }
-    }
-
     /// Returns a value as it has to be written here, or `None` if no spelling is sure to be read as that value.
     #[must_use]
     pub fn write(self, value: &str) -> Option<String> {
