@@ -9,6 +9,7 @@ mod meaning;
 mod normalised;
 mod stems;
 pub mod trie;
+mod xml_names;
 
 use std::{collections::BTreeMap, sync::Arc};
 
@@ -182,6 +183,8 @@ impl Keys {
 
     fn read_name(&self, key: &[u8]) -> Key<'_> {
         let key = copies::original(operators::filtered_field(key).unwrap_or(key));
+        let decoded = xml_names::decoded(key);
+        let key = decoded.as_deref().unwrap_or(key);
         let tail = &key[key.len().saturating_sub(MAX_KEY_BYTES)..];
         if !may_fold(tail) {
             return self.read_normalised(tail);

@@ -150,7 +150,7 @@ struct Node<'f> {
     person: Person<'f>,
     /// The first person in its members, who counts after its own values.
     nested: Person<'f>,
-    /// The name in its items, and how many of them have it.
+    /// The e-mail address, or else the name, in its items, and how many of them have it.
     item_name: Option<&'f str>,
     namesakes: usize,
     /// Whether somebody whom it names stands in for its own person.
@@ -320,7 +320,7 @@ impl<'f> Tree<'f> {
             parent.in_columns += if is_column { findings } else { 0 };
             if is_own {
                 parent.nested = person.or(parent.nested);
-            } else if let (Some(name), None) = (person.name, person.mail) {
+            } else if let Some(name) = person.mail.or(person.name) {
                 parent.namesakes += usize::from(*parent.item_name.get_or_insert(name) == name);
             }
         }
@@ -364,7 +364,9 @@ impl<'f> Tree<'f> {
         }
         let is_item = self.is_item(node);
         let is_sole = self.is_sole(node, outer);
-        let is_one_name = list.namesakes == list.children && !outer.is_among_others;
+        // One item with an address may be the next person's, after a record whose beginning is cut off.
+        let is_repeated = list.children > 1 || node.person.mail.is_none();
+        let is_one_name = list.namesakes == list.children && is_repeated && !outer.is_among_others;
         // Details are somebody's only if the record has more than them.
         let has_more = list.part.relation != Relation::Detail || record.findings > list.findings;
         let is_apart = match self.relation(node) {

@@ -17,6 +17,7 @@ mod keyed_row;
 mod latex;
 mod lines;
 mod list_table;
+mod margin;
 mod paired;
 mod places;
 mod polars;

@@ -10,7 +10,7 @@ use aesp_record_model::{
 
 use super::{
     grid::Grid,
-    paired, shape,
+    margin, paired, shape,
     slice::Slice,
     transposed::{self, Transposed},
 };
@@ -196,6 +196,7 @@ impl<'t> Table<'t> {
             && row.filled().all(shape::is_label)
             && position + 1 < self.rows.len()
             && Transposed::of(self, vocabulary).is_none()
+            && margin::form_beside(self, vocabulary).is_none()
         {
             self.header = self.rows.remove(position);
             self.keys = self.header.cells.iter().map(Cell::key).collect();
@@ -233,13 +234,20 @@ impl<'t> Table<'t> {
 
     /// Returns whether each line, also the first, is a label and its value.
     pub(super) fn is_short_form(&self, vocabulary: &dyn Vocabulary) -> bool {
+        let margin = margin::width(&self.header, &self.rows[..self.rows.len().min(SAMPLE_ROWS)]);
         let pair = |row: &Row<'t>| {
+            let mut texts = row.texts().skip(margin);
+            let label = texts.next().unwrap_or_default();
+            let value = texts.next().unwrap_or_default();
             // A row with more cells has no label.
-            let label = if row.texts().skip(2).all(str::is_empty) { row.first() } else { "" };
-            [label, row.texts().nth(1).unwrap_or_default()]
+            [if texts.all(str::is_empty) { label } else { "" }, value]
         };
-        let mut rows = std::iter::once(&self.header).chain(&self.rows).map(pair);
-        !self.rows.is_empty() && !pair(&self.header)[0].is_empty() && vocabulary.is_form(&mut rows)
+        // Markdown has no table without a header, so a form gets an empty one.
+        let is_blank = self.is_drawn && self.header.texts().all(shape::is_unnamed);
+        let header = (!is_blank).then_some(&self.header);
+        let mut rows = header.into_iter().chain(&self.rows).map(pair).peekable();
+        let has_label = rows.peek().is_some_and(|[label, _]| !label.is_empty());
+        !self.rows.is_empty() && has_label && vocabulary.is_form(&mut rows)
     }
 
     /// Returns whether the headings say that cells are the names of fields. A row with keys then is no header.
@@ -283,6 +291,7 @@ impl<'t> Table<'t> {
         (data > 0 && data * 2 >= cells)
             || self.has_filled_pair(vocabulary)
             || Transposed::of(self, vocabulary).is_some()
+            || margin::form_beside(self, vocabulary).is_some()
     }
 
     /// Returns whether a row has a field's name under a heading such as `key`, and data under one such as `value`.
@@ -308,6 +317,9 @@ impl<'t> Table<'t> {
 
     /// Adds the table's records. Returns `false` for a table that neither its notation nor its keys vouch for.
     pub(super) fn emit(&self, text: &'t str, vocabulary: &dyn Vocabulary, records: &mut Records<'t>) -> bool {
+        if let Some(form) = margin::form_beside(self, vocabulary) {
+            return form.emit(text, vocabulary, records);
+        }
         if paired::is_form(self, vocabulary) {
             paired::emit(self, records);
             return true;

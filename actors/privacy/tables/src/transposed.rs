@@ -8,7 +8,7 @@ use aesp_record_model::{
 };
 
 use super::{
-    shape, stacked,
+    margin, shape, stacked,
     table::{Cell, Row, SAMPLE_ROWS, Table},
 };
 
@@ -70,7 +70,7 @@ impl<'a, 't> Transposed<'a, 't> {
         if headings.is_empty() || headings.iter().any(|heading| describes_fields(heading)) {
             return None;
         }
-        if table.is_short_form(vocabulary) {
+        if table.is_short_form(vocabulary) && margin::width(&table.header, &table.rows) == 0 {
             let is_record = (0..table.width()).map(|column| column == 1).collect();
             return Some(Self { table, is_record, is_headless: true });
         }

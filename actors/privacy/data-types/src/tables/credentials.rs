@@ -256,6 +256,9 @@ pub(super) static ROWS: &[Row] = &[
         .examples(&["Login: admin / «Stag1ng!2026»", "login: accounts/sign-in"]),
     // It also means any key or code.
     PASSWORD.check(passwords::is_mixed).fields("clave").examples(&["clave: «Kx9trew22»", "clave: A1234-MX"]),
+    GENERIC.at("/reset/|/reset-password/|/reset_password/|/password-reset/|/password_reset/|/magic-link/")
+        .alone(LIKELY, r"/[\w-]+/(?:\w{1,8}/)?(?<v>(?:[\w-]+\.)*[\w-]*(?:[A-Za-z0-9]{16}|[0-9a-f]{4}-[0-9a-f]{12})[\w-]*(?:\.[\w-]+)*)").check(plausible::has_digit)
+        .examples(&["https://shop.example/reset-password/«{h32}»", "https://shop.example/accounts/reset/MTc/«c4k2xq-{h32}»/", "https://shop.example/reset-password/how-to-get-a-2fa-code"]),
     GENERIC.check(plausible::secret).fields("secret|secret key|api key|access key|private key|signing key|encryption key|master key|account key|license key|functions key|\
             access token|refresh token|auth token|api token|session token|id token|bearer token|bot token|client key data|session cookie|erlang cookie|release cookie|\
             secret string|secure string|secret text|secret key base|preshared key|key material|identity token|registry token|jsessionid|phpsessid|asp.net sessionid|connect.sid")

@@ -82,5 +82,7 @@ fn table_of<'q>(before: &[&'q str]) -> &'q str {
 
 fn holds_values(column: &str) -> bool {
     let name = column.trim_matches(['"', '`', '[', ']']);
-    name.ends_with("Value") || name.split('_').any(|word| is_among(&["value", "val", "v"], word))
+    name.ends_with("Value")
+        || is_among(&["answer", "response", "text"], name)
+        || name.split('_').any(|word| is_among(&["value", "val", "v"], word))
 }

@@ -107,3 +107,14 @@ fn a_table_may_be_made_of_elements_with_roles() {
         "<div role=\"table\"><div role=\"rowgroup\"><div role=\"row\"><span role=\"columnheader\">Plan</span><span role=\"columnheader\">Surname</span></div></div><div role=\"rowgroup\"><div role=\"row\"><span role=\"cell\">Gold</span><span role=\"cell\"><div>«PERSON Quandel»</div></span></div></div></div>",
     ]);
 }
+
+#[test]
+fn a_table_of_html_needs_no_header_cells() {
+    check_texts(&[
+        "<table><tr><td colspan=2>Person</td><td>Work</td></tr><tr><td>Last name</td><td>Date of birth</td><td>Team</td></tr>\
+         <tr><td>«PERSON Mokoena»</td><td>«DATE_OF_BIRTH 14/03/1984»</td><td>Sales</td></tr></table>",
+        "<table><tr><td>Last name</td><td>«PERSON Mokoena»</td><td>«PERSON Brandvold»</td></tr>\
+         <tr><td>Date of birth</td><td>«DATE_OF_BIRTH 14/03/1984»</td><td>«DATE_OF_BIRTH 02/11/1979»</td></tr>\
+         <tr><td>Team</td><td>Sales</td><td>Audit</td></tr></table>",
+    ]);
+}

@@ -45,3 +45,11 @@ fn no_break_spaces_align_a_table() {
     let table = "ID  LAST NAME  TOTAL\n1   «PERSON_Polglase»   12\n2   «PERSON_Oldenkamp»  14\n";
     check_texts(&[&table.replace(' ', "\u{a0}").replace('_', " ")]);
 }
+
+#[test]
+fn a_key_may_have_the_escapes_of_a_name_in_xml() {
+    check_texts(&[
+        "<Row><Last_x0020_Name>«PERSON Mokoena»</Last_x0020_Name><Product_x0020_Name>Otter</Product_x0020_Name></Row>",
+        "ID,Date_x0020_of_x0020_Birth,Pr_x00e9_nom\n1,«DATE_OF_BIRTH 1984-03-14»,«PERSON Thandiwe»\n",
+    ]);
+}

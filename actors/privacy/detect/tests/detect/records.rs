@@ -58,6 +58,8 @@ fn a_record_has_its_lists_and_names_third_parties() {
             "aaa",
         ),
         (r#"{"owner_name":"Ilse Brandvold","owner_email":"a@x.org"}"#, "aa"),
+        (r#"{"surname":"Renner","orders":[{"id":1,"email":"a@x.org"},{"id":2,"email":"a@x.org"}]}"#, "aaa"),
+        (r#"{"surname":"Renner","orders":[{"id":1,"email":"a@x.org"},{"id":2,"email":"b@x.org"}]}"#, "abc"),
     ];
     check(&cases, str::to_owned);
     check(&cases, |json| json!(format!("Found: {json}")).to_string());

@@ -163,6 +163,7 @@ fn a_member_that_a_query_takes_out_of_json_keeps_its_key() {
 #[test]
 fn a_value_has_the_key_that_its_rows_are_picked_by() {
     assert_eq!(aliases("SELECT v FROM settings WHERE k='smtp_password'"), ["v=smtp_password"]);
+    assert_eq!(aliases("SELECT answer FROM survey WHERE question='last_name'"), ["answer=last_name"]);
     assert_eq!(
         aliases("SELECT user_id, meta_value FROM m WHERE meta_key IN ('locale', 'last_name')"),
         ["meta_value=last_name"]

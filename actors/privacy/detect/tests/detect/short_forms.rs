@@ -49,3 +49,24 @@ fn a_report_of_figures_is_no_form() {
         "Channel,Revenue\nEmail,120433.50\nPhone,881234.00\nWeb,99000.10\n",
     ]);
 }
+
+#[test]
+fn a_form_of_markdown_may_have_an_empty_header() {
+    check_texts(&[
+        "| | |\n|---|---|\n| Host | db1 |\n| Password | «PASSWORD Xk29vLm0q!» |\n",
+        "| | |\n|---|---|\n| Date of birth | «DATE_OF_BIRTH 14/03/1984» |\n| Desk | 4 |\n",
+        "|  |  |\n| --- | --- |\n| Position | Analyst |\n| Surname | «PERSON Mokoena» |\n| Department | Sales |\n",
+        "| | |\n|---|---|\n| Team | Last name |\n| Sales | «PERSON Mokoena» |\n| Audit | «PERSON Okafor» |\n",
+    ]);
+}
+
+#[test]
+fn a_form_may_begin_after_empty_columns() {
+    check_texts(&[
+        ",Name,«PERSON Thandiwe Mokoena»\n,Date of birth,«DATE_OF_BIRTH 14/03/1984»\n,Password,«PASSWORD Xk29vLm0q!»\n",
+        "New starter form,,\n,,\n,Last name,«PERSON Mokoena»\n,First name,«PERSON Thandiwe»\n,Date of birth,«DATE_OF_BIRTH 14/03/1984»\n",
+        ";;Date of birth;«DATE_OF_BIRTH 14/03/1984»\n;;Password;«PASSWORD Xk29vLm0q!»\n;;Desk;4\n",
+        "| Unnamed: 0 | Unnamed: 1 | Unnamed: 2 |\n|---|---|---|\n| NaN | Last name | «PERSON Mokoena» |\n| NaN | Date of birth | «DATE_OF_BIRTH 14/03/1984» |\n",
+        ",Last name,Team\n,«PERSON Mokoena»,Sales\n,«PERSON Okafor»,Audit\n",
+    ]);
+}

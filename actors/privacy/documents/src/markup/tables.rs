@@ -187,12 +187,16 @@ impl<'t> Table<'_, 't, '_> {
         }
     }
 
-    /// Returns the row of headings below rows that have only a title, a label with its value, or a sheet's letters and numbers.
+    /// Returns the row of headings below rows that have only a title, merged headings, a label with its value, or a sheet's letters and numbers.
     fn lower_header(&self, rows: &[Row]) -> Option<usize> {
         let has_digit = |cell: &Cell| self.key(cell).is_some_and(|key| key.contains(char::is_numeric));
         let is_named = |cell: &&Cell| !has_digit(cell) && self.key(cell).is_some_and(|key| key.len() > 2);
-        let is_full =
-            |row: &Row| row.cells.iter().filter(is_named).nth(1).is_some() && !self.is_labelled_value(row);
+        let has_groups = |row: &Row| !row.is_header() && row.cells.iter().any(|cell| cell.columns > 1);
+        let is_full = |row: &Row| {
+            row.cells.iter().filter(is_named).nth(1).is_some()
+                && !self.is_labelled_value(row)
+                && !has_groups(row)
+        };
         let position = rows.iter().take(MAX_TITLE_ROWS + 1).position(is_full)?;
         let cells = &rows[position].cells;
         let has_keys = cells.windows(2).any(|pair| pair.iter().all(|cell| self.is_known(cell)));
@@ -359,11 +363,25 @@ impl<'t> Table<'_, 't, '_> {
         groups
     }
 
-    /// Writes the cells that follow a label in their row. After a `<th>`, each further column is a further record.
+    /// Returns whether only the first column has labels, several known ones, and each other column has a date or a number.
+    fn has_columns_of_values(&self, rows: &[Row]) -> bool {
+        let is_label = |cell: &Cell| cell.is_header || self.ends_with_colon(cell) || self.is_known(cell);
+        let keyed = || rows.iter().filter(|row| row.cells.len() > 2 && self.is_known(&row.cells[0]));
+        let is_figure = |cell: &Cell| {
+            let first = cell.pieces.first().map(|piece| self.tree.text[piece.span.clone()].trim());
+            first.is_some_and(|text| text.starts_with(|sign: char| sign.is_ascii_digit() || sign == '+'))
+        };
+        keyed().nth(1).is_some()
+            && keyed().any(|row| row.cells[1..].iter().all(is_figure))
+            && !keyed().any(|row| row.cells[1..].iter().any(is_label))
+    }
+
+    /// Writes the cells that follow a label in their row. After a `<th>`, or in a table with a person in each column, each further column is a further record.
     fn read_labelled(&mut self, rows: &[Row]) {
         let text = self.tree.text;
         let mut groups = self.headed_groups(&rows[0]);
         let mut label: Option<(&Cell, Cow<'t, str>)> = None;
+        let has_columns = self.has_columns_of_values(rows);
         for row in rows {
             // A label stays in force in the rows that it spans.
             let is_spanned =
@@ -371,7 +389,8 @@ impl<'t> Table<'_, 't, '_> {
             label.take_if(|(heading, _)| heading.rows == 1 || !is_spanned(heading));
             let mut distance = 0;
             for (position, cell) in row.cells.iter().enumerate() {
-                let is_paired = matches!(row.cells.len(), 2 | 4) && position.is_multiple_of(2);
+                let is_paired = (matches!(row.cells.len(), 2 | 4) && position.is_multiple_of(2))
+                    || (has_columns && position == 0);
                 if cell.is_header || self.ends_with_colon(cell) || (is_paired && self.is_known(cell)) {
                     // A colon in a cell of its own leaves the label before it in force.
                     if let Some(key) = self.key(cell) {
@@ -379,7 +398,7 @@ impl<'t> Table<'_, 't, '_> {
                         distance = 0;
                     }
                 } else if let Some((heading, key)) = &label
-                    && (heading.is_header || distance == 0)
+                    && (heading.is_header || has_columns || distance == 0)
                 {
                     groups.resize_with(groups.len().max(distance + 1), Group::default);
                     let form = content::form_of(text, &cell.pieces);

@@ -11,7 +11,7 @@ use super::{retyped, unquoted::Model};
 use crate::{
     dialect::Dialect,
     lines::Lines,
-    shape,
+    margin, shape,
     slice::Slice,
     sort::Sort,
     table::{Cell, Row, SAMPLE_ROWS, Table},
@@ -219,6 +219,15 @@ impl<'t, 'v> Body<'t, 'v> {
         !matches!(row.filled().count(), 1 | 2) && self.table.is_short_form(self.vocabulary)
     }
 
+    /// Returns whether a row has a known label and its value after empty columns, below a first line of that kind.
+    fn continues_form(&self, row: &Row<'_>) -> bool {
+        let margin = margin::width(&self.table.header, std::slice::from_ref(row));
+        let mut texts = row.texts().skip(margin).map(|text| shape::is_key(text, self.vocabulary));
+        let is_pair = row.filled().count() == 2 && texts.next() == Some(true) && texts.next() == Some(false);
+        let has_label = self.known_columns.get(margin) == Some(&true);
+        margin > 0 && self.named == 2 && is_pair && (has_label || row.filled().skip(1).any(shape::is_data))
+    }
+
     fn kind(&self, row: &Row<'_>, gap: Gap, rest: &Lines<'_>) -> Kind {
         let first = row.first();
         if row.cells.len() == 1 {
@@ -331,7 +340,7 @@ impl<'t, 'v> Body<'t, 'v> {
             return true;
         }
         let named = row.filled().count();
-        if named < 2 || !row.filled().all(is_heading) {
+        if named < 2 || !row.filled().all(is_heading) || (gap == Gap::None && self.continues_form(row)) {
             return false;
         }
         let known = row.count_keys(self.vocabulary);
