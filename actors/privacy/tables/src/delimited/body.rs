@@ -222,10 +222,13 @@ impl<'t, 'v> Body<'t, 'v> {
     /// Returns whether a row has a known label and its value after empty columns, below a first line of that kind.
     fn continues_form(&self, row: &Row<'_>) -> bool {
         let margin = margin::width(&self.table.header, std::slice::from_ref(row));
+        if margin == 0 || self.named != 2 {
+            return false;
+        }
         let mut texts = row.texts().skip(margin).map(|text| shape::is_key(text, self.vocabulary));
         let is_pair = row.filled().count() == 2 && texts.next() == Some(true) && texts.next() == Some(false);
         let has_label = self.known_columns.get(margin) == Some(&true);
-        margin > 0 && self.named == 2 && is_pair && (has_label || row.filled().skip(1).any(shape::is_data))
+        is_pair && (has_label || row.filled().skip(1).any(shape::is_data))
     }
 
     fn kind(&self, row: &Row<'_>, gap: Gap, rest: &Lines<'_>) -> Kind {
