@@ -9,7 +9,7 @@ use std::collections::BTreeSet;
 use aesp_proto::{Error, PrincipalId, SessionId, TenantId, Timestamp, v1::SubjectRequestKind};
 use aesp_storage::{Store, TenantKeys, Transaction, encode};
 
-pub(crate) use self::unlinked::{EXPIRY, OMITTED, UNDER_TENANTS_TYPES};
+pub(crate) use self::unlinked::{EXPIRY, OMITTED, UNDER_OTHER_IDENTIFIERS};
 use self::{
     copies::{Copies, HeldPerson, Sorted, Values},
     unlinked::{Disputed, Survey},

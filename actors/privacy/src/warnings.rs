@@ -7,7 +7,7 @@ use aesp_proto::v1::{ExportDataSubjectResponse, SubjectReview};
 use serde_json::Value;
 
 use crate::{
-    erasure::{EXPIRY, OMITTED, UNDER_TENANTS_TYPES},
+    erasure::{EXPIRY, OMITTED, UNDER_OTHER_IDENTIFIERS},
     people::{has_different_names, is_name},
     phone::other_spelling,
 };
@@ -116,8 +116,8 @@ pub fn erasure_warnings(named: &str, statement: &Value) -> Vec<String> {
 fn hold_warning(kept: &Value) -> Option<String> {
     let holds = Vec::from_iter(kept["hold_ids"].as_array()?.iter().filter_map(Value::as_str)).join(", ");
     Some(format!(
-        "Some of the subject's data stay, because a legal hold on somebody else keeps the calls that had both: {holds}. \
-         The certificate's kept_for_holds counts them. Erase the subject again after the release."
+        "Some of the subject's data stay, because a legal hold on another identifier keeps the calls that had both: {holds}. \
+         That identifier may be the same person's. The certificate's kept_for_holds counts them. Erase the subject again after the release."
     ))
 }
 
@@ -144,9 +144,9 @@ fn reversible_warning(reason: Option<&str>, entries: &[&Value]) -> String {
         Some("other_record") => {
             "also in a record without this identifier. If that is somebody else's, as in a household, nothing is left to do. If it may be the subject's, export by its identifier, such as a phone number, and erase by that too if the export shows the subject alone"
         }
-        Some("legal_hold") => "kept by a legal hold on somebody else (aesp audit hold list)",
+        Some("legal_hold") => "kept by a legal hold on another identifier (aesp audit hold list)",
         Some("other_identifier") => {
-            "held only under the subject's other identifiers; export by each to check that nobody shares it, then erase those too, and a phone number in both its national and its international form"
+            "held only under the subject's other identifiers, which the export before an erasure names; export by each to check that nobody shares it, then erase those too, and a phone number in both its national and its international form"
         }
         Some("shared_identifier") => {
             "in a record with another name, so somebody else seems to share one of the subject's other identifiers; erase by that identifier only if its export shows the same person"
@@ -166,7 +166,9 @@ pub fn export_warnings(named: &str, export: &ExportDataSubjectResponse) -> Vec<S
         warnings
             .push(format!("The export lacks {}. Ask the tools for the subject's records.", omission.what));
     }
-    for omission in export.left_out.iter().filter(|omission| omission.what.starts_with(UNDER_TENANTS_TYPES)) {
+    for omission in
+        export.left_out.iter().filter(|omission| omission.what.starts_with(UNDER_OTHER_IDENTIFIERS))
+    {
         warnings.push(format!("The export lacks {}. Export each that is this person's.", omission.what));
     }
     if export.account.is_some() {

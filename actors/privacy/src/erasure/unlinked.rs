@@ -11,15 +11,21 @@ use aesp_storage::TenantKeys;
 use aesp_values::mailbox::is_role_address;
 
 use super::copies::{Reason, Reversible, Values, identifier_of, unspelled};
-use crate::tokens::OpenToken;
+use crate::{
+    owners::Link,
+    tokens::{self, OpenToken},
+};
 
 /// When a token goes that no erasure takes.
 pub(crate) const EXPIRY: &str = "24 hours after their session ends, unless a legal hold keeps them";
 /// How the entry of an export's `left_out` begins.
 pub(crate) const OMITTED: &str =
     "values that may be the subject's, but that the Host couldn't link to a person";
-/// How the entry begins that names the subject's identifiers of a tenant's types.
-pub(crate) const UNDER_TENANTS_TYPES: &str = "what is recorded only under the subject's other identifiers";
+/// How the entries begin that name the subject's other identifiers.
+pub(crate) const UNDER_OTHER_IDENTIFIERS: &str =
+    "what is recorded only under the subject's other identifiers";
+/// How many of their tokens an export names.
+const MAX_NAMED_TOKENS: usize = 16;
 
 /// The values in a subject's sessions that are linked neither to her nor to another person.
 #[derive(Debug)]
@@ -30,19 +36,37 @@ pub struct Unlinked {
     pub sessions: Vec<SessionId>,
     /// The tenant's types of the subject's other identifiers. What is linked only to those isn't counted, and a client can't tell that they identify.
     tenant_types: BTreeSet<String>,
+    /// A token for each identifier that stands in a record with her name or date of birth, but that her export lacks.
+    further_identifiers: Vec<String>,
 }
 
 impl Unlinked {
     /// Returns the entries for an export's `left_out`.
     #[must_use]
     pub fn omissions(&self) -> Vec<SubjectOmission> {
-        self.counted().into_iter().chain(self.under_tenants_types()).collect()
+        [self.counted(), self.under_tenants_types(), self.under_further_identifiers()]
+            .into_iter()
+            .flatten()
+            .collect()
+    }
+
+    fn under_further_identifiers(&self) -> Option<SubjectOmission> {
+        let tokens = &self.further_identifiers;
+        let named = tokens[..tokens.len().min(MAX_NAMED_TOKENS)].join(", ");
+        let more = match tokens.len().saturating_sub(MAX_NAMED_TOKENS) {
+            0 => String::new(),
+            count => format!(" and {count} more"),
+        };
+        (!tokens.is_empty()).then(|| SubjectOmission {
+            what: format!("{UNDER_OTHER_IDENTIFIERS}, whose tokens are {named}{more}"),
+            why: "they stand beside values of the subject, but may be a shop's or a relative's; a token names its identifier in an export, an erasure or a hold".into(),
+        })
     }
 
     fn under_tenants_types(&self) -> Option<SubjectOmission> {
         let types = Vec::from_iter(self.tenant_types.iter().map(String::as_str));
         (!types.is_empty()).then(|| SubjectOmission {
-            what: format!("{UNDER_TENANTS_TYPES}: {}", types.join(", ")),
+            what: format!("{UNDER_OTHER_IDENTIFIERS}: {}", types.join(", ")),
             why: "a record or call that had only one of them is recorded under that one; export each that is this person's".into(),
         })
     }
@@ -92,6 +116,8 @@ pub(super) struct Survey<'a> {
     found: BTreeMap<String, BTreeSet<String>>,
     sessions: Vec<SessionId>,
     tenant_types: BTreeSet<String>,
+    /// The subject's other identifiers, with a token of each unless her export has it.
+    others: BTreeMap<PrincipalId, Option<String>>,
 }
 
 impl<'a> Survey<'a> {
@@ -106,6 +132,7 @@ impl<'a> Survey<'a> {
             found: BTreeMap::new(),
             sessions: Vec::new(),
             tenant_types: BTreeSet::new(),
+            others: BTreeMap::new(),
         }
     }
 
@@ -119,10 +146,8 @@ impl<'a> Survey<'a> {
         if self.values.subject_type.as_deref().unwrap_or("EMAIL_ADDRESS") == token.data_type {
             self.other_people.extend(identifier.filter(|one| !self.identifiers.contains(one)));
         }
-        let is_her_other =
-            identifier.is_some_and(|one| one != self.subject && self.identifiers.contains(&one));
-        if is_her_other && Detector::builtin().data_type(&token.data_type).is_none() {
-            self.tenant_types.insert(token.data_type.clone());
+        if let Some(other) = identifier.filter(|one| *one != self.subject && self.identifiers.contains(one)) {
+            self.add_other_identifier(other, token);
         }
         let value = unspelled(&token.value);
         let owners = &token.ownership.owners;
@@ -141,6 +166,20 @@ impl<'a> Survey<'a> {
         let subjects = token.ownership.all();
         let is_certain = token.ownership.certain > 0;
         self.candidates.push(Candidate { data_type, value, subjects, is_certain });
+    }
+
+    fn add_other_identifier(&mut self, identifier: PrincipalId, token: &OpenToken) {
+        if Detector::builtin().data_type(&token.data_type).is_none() {
+            self.tenant_types.insert(token.data_type.clone());
+        }
+        let is_exported = token.ownership.link_to(self.subject) != Link::None
+            || self.values.has(Some(identifier), &token.value);
+        if is_exported {
+            self.others.insert(identifier, None);
+        } else {
+            let (_, id, _) = token.key;
+            self.others.entry(identifier).or_insert_with(|| Some(tokens::text(&token.data_type, id)));
+        }
     }
 
     /// Counts the session whose tokens were added. Returns the values that it leaves out, although they may be the subject's too.
@@ -176,7 +215,9 @@ impl<'a> Survey<'a> {
         for (data_type, found) in self.found {
             values.push(Reversible { data_type, reason: Reason::Unlinked, values: found.len() });
         }
-        Unlinked { values, sessions: self.sessions, tenant_types: self.tenant_types }
+        let mut further_identifiers = Vec::from_iter(self.others.into_values().flatten());
+        further_identifiers.sort();
+        Unlinked { values, sessions: self.sessions, tenant_types: self.tenant_types, further_identifiers }
     }
 
     /// A second address shows a second person, but a phone number beside no address may be hers. If the subject's identifier has no

@@ -489,3 +489,25 @@ async fn another_name_in_a_sentence_about_her_doesnt_make_her_identifiers_shared
         assert!(fixture.is_one_person(identifier, identifier).await, "{identifier}");
     }
 }
+
+#[tokio::test]
+async fn an_export_names_the_tokens_of_the_identifiers_beside_her_name_and_date_of_birth() {
+    let fixture = Fixture::new().await;
+    let values = HiddenValues::default();
+    let email = "hs@example.org";
+    let row = json!({ "full_name": "Hedda Solheim", "email": email, "dob": "1961-07-08" });
+    answer(&fixture, &values, &row, Action::Tokenize).await;
+    let later = json!({ "full_name": "Hedda Solheim", "dob": "1961-07-08", "ssn": "536-90-4399", "phone": "415-555-0132" });
+    let tokens = answer(&fixture, &values, &later, Action::Tokenize).await;
+
+    let found = unlinked_values(&fixture.store, TENANT, fixture.subject(email).await).await.unwrap();
+    let export = aesp_proto::v1::ExportDataSubjectResponse {
+        values: vec![Default::default()],
+        left_out: found.omissions(),
+        ..Default::default()
+    };
+    let warnings = export_warnings(email, &export).join("\n");
+    for key in ["ssn", "phone"] {
+        assert!(warnings.contains(tokens[key].as_str().unwrap()), "{warnings}");
+    }
+}
