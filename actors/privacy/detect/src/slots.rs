@@ -60,11 +60,18 @@ impl<'a> Slots<'a> {
             let start = finding.span.start;
             return slot.in_piece_of(self.path(), &self.json[start.saturating_sub(MAX_BEFORE_BYTES)..start]);
         }
-        let by_path = || Slot::in_file(self.path());
-        // A table of one column has no delimiter that shows its format.
-        let is_in_column =
-            slot == Slot::Plain && finding.pointer == "/content" && matches!(by_path(), Slot::InCell(_));
-        if is_in_column { by_path() } else { slot }
+        if finding.pointer == "/content" { self.in_column(finding, slot) } else { slot }
+    }
+
+    /// Corrects the slot in a file's content by the file's name. A table of one column has no delimiter that shows its format.
+    fn in_column(&self, finding: &Finding, slot: Slot) -> Slot {
+        let delimiter = match (slot, Slot::in_file(self.path())) {
+            (Slot::Plain, Slot::InCell(delimiter)) | (Slot::InCell(delimiter), Slot::InCell(_)) => delimiter,
+            _ => return slot,
+        };
+        let begins_line = finding.start == 0 || self.json[..finding.span.start].ends_with(b"\\n");
+        let ends_line = matches!(self.json[finding.span.end..], [b'"', ..] | [b'\\', b'n' | b'r', ..]);
+        if begins_line && ends_line { Slot::Cell(delimiter) } else { Slot::InCell(delimiter) }
     }
 
     /// Returns whether a shell or Make would change a value that is written so in a finding's place.
@@ -193,7 +200,7 @@ mod tests {
 
     #[test]
     fn a_file_of_one_column_is_a_table_by_its_name() {
-        for (path, slot) in [("a.csv", Slot::InCell(',')), ("a.txt", Slot::Plain)] {
+        for (path, slot) in [("a.csv", Slot::Cell(',')), ("a.txt", Slot::Plain)] {
             let content = "label\n<LOCATION_0123456789abcdef>\n";
             let json = json!({ "path": path, "content": content }).to_string().into_bytes();
             let findings = Detector::builtin().scan(&json, &Hints::default()).unwrap();

@@ -138,7 +138,7 @@ fn would_expand(token: &str) -> Error {
 fn remedy(value: &str, slot: Slot) -> &'static str {
     let fits = |other: Slot| other.write(value).is_some();
     match slot {
-        Slot::Edit | Slot::Sought => {
+        Slot::Edit | Slot::Piece | Slot::Sought => {
             "give the whole line, with its line break, as the old and as the new text"
         }
         Slot::InCell(_) => "put the whole cell in double quotes",

@@ -500,3 +500,49 @@ async fn a_piece_of_a_line_is_written_as_the_name_of_its_file_requires() {
     assert_eq!(edit("/a/orders.xml").await.unwrap(), r#"send to 4 Quay St, "A&amp;B""#);
     assert_eq!(edit("/a/orders.txt").await.unwrap(), r#"send to 4 Quay St, "A&B""#);
 }
+
+#[tokio::test]
+async fn a_piece_that_may_lie_in_a_string_takes_no_quote() {
+    let fixture = Fixture::new().await;
+    let edit = async |name: &str, path: &str, lead: &str| {
+        let seen = fixture.read(&format!("last_name,plan\n{name},gold\n"), Action::Tokenize).await;
+        let edits =
+            json!([{ "oldText": "Dear friend", "newText": format!("{lead}Dear {}", first_token(&seen)) }]);
+        let sent = json!({ "path": path, "edits": edits }).to_string();
+        Some(fixture.restored(SESSION, sent.as_bytes()).await.ok()?["edits"][0]["newText"].take())
+    };
+    for path in ["/a/mail.py", "/a/seed.sql", "/a/mail.yaml"] {
+        assert_eq!(edit("O'Brien", path, "").await, None, "{path}");
+        assert_eq!(edit("Velkov", path, "").await.unwrap(), "Dear Velkov");
+    }
+    assert_eq!(edit("O'Brien", "/a/mail.py", "x = 1 # ").await.unwrap(), "x = 1 # Dear O'Brien");
+    assert_eq!(edit("O'Brien", "/a/mail.md", "").await.unwrap(), "Dear O'Brien");
+}
+
+#[tokio::test]
+async fn a_whole_cell_of_a_table_with_one_column_gets_its_quotes() {
+    let fixture = Fixture::new().await;
+    let seen = fixture.read("address,plan\n\"4 Quay St, Truro\",gold\n", Action::Tokenize).await;
+    let sent =
+        json!({ "path": "/a/one.csv", "content": format!("street\n{}\n", first_token(&seen)) }).to_string();
+    let written = fixture.restored(SESSION, sent.as_bytes()).await.unwrap();
+    assert_eq!(written["content"], "street\n\"4 Quay St, Truro\"\n");
+}
+
+#[tokio::test]
+async fn a_dollar_sign_of_an_env_file_is_not_written_where_a_script_would_read_it() {
+    let fixture = Fixture::new().await;
+    for (file, line) in
+        [("DB_PASSWORD=\"Fe$rn2027x\"\n", "echo \"§\""), ("DB_PASSWORD=Fe$rn2027x\n", "export PW=§")]
+    {
+        let token = first_token(&fixture.read(file, Action::Tokenize).await).to_owned();
+        let write = async |path: &str, line: &str| {
+            let sent =
+                json!({ "path": path, "content": format!("{}\n", line.replace('§', &token)) }).to_string();
+            fixture.restored(SESSION, sent.as_bytes()).await
+        };
+        assert!(write("/a/run.sh", line).await.is_err(), "{line}");
+        assert_eq!(write("/a/run.sh", "export PW='§'").await.unwrap()["content"], "export PW='Fe$rn2027x'\n");
+        assert_eq!(write("/a/.env", &file.trim().replace("Fe$rn2027x", "§")).await.unwrap()["content"], file);
+    }
+}

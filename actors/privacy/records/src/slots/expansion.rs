@@ -35,14 +35,19 @@ impl Expansion {
     pub fn changes(self, written: &str, slot: Slot) -> bool {
         match self {
             Self::None => false,
-            // Any other place may lie in single quotes, or has rules of its own.
-            Self::Script if !matches!(slot, Slot::DoubleQuoted | Slot::Plain | Slot::Edit) => false,
+            Self::Script if !is_outside_single_quotes(slot) => false,
             Self::Script | Self::HereDocument => {
                 written.replace("\\$", "").replace("\\`", "").trim_end_matches('$').contains(['$', '`'])
             }
             Self::Make => written.replace("$$", "").contains('$'),
         }
     }
+}
+
+/// Any other place of a script may lie in single quotes, or has rules of its own.
+fn is_outside_single_quotes(slot: Slot) -> bool {
+    let is_in_command = matches!(slot, Slot::Command | Slot::CommandString | Slot::InCommandString);
+    is_in_command || matches!(slot, Slot::DoubleQuoted | Slot::Plain | Slot::Edit | Slot::Variable)
 }
 
 /// Returns the expansion at each span of a text, which has `outer` outside its here-documents.

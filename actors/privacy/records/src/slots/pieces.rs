@@ -28,7 +28,9 @@ impl Slot {
         let extension = extension(path);
         let is_markup = is_among(&MARKUP, &extension);
         let is_code = is_among(&CODE, &extension);
+        let has_strings = is_code || is_among(&["sql", "yaml", "yml", "toml"], &extension);
         match (self, extension.as_str()) {
+            (Self::Plain, _) if has_strings && is_in_first_line(before) => Self::Piece,
             (Self::Plain, _) => Self::in_file(path),
             (Self::DoubleQuoted, "csv") => Self::QuotedCell('"'),
             // Some writers of TSV quote cells, and others leave JSON in a cell as it is.
@@ -46,6 +48,13 @@ impl Slot {
 
 fn extension(path: &str) -> String {
     path.rsplit('.').next().unwrap_or_default().to_ascii_lowercase()
+}
+
+/// Returns whether the string that some JSON ends in has had no line break and no comment.
+fn is_in_first_line(json: &[u8]) -> bool {
+    let quote = memchr::memrchr_iter(b'"', json).find(|at| !json[..*at].ends_with(b"\\"));
+    let text = &json[quote.map_or(0, |at| at + 1)..];
+    ["\\n", "# ", "// ", "-- "].iter().all(|sign| memchr::memmem::find(text, sign.as_bytes()).is_none())
 }
 
 /// Returns whether the last quote in some JSON follows a name and an equals sign.

@@ -13,6 +13,8 @@ pub enum Slot {
     Plain,
     /// All of an edit's new text, which doesn't show what will surround it in the file.
     Edit,
+    /// The first line of an edit's new text in a program, a script of SQL or a file of settings. A quote may have opened before it.
+    Piece,
     /// All of an edit's old text. The value may also stand elsewhere in the file, where it wasn't masked: `Mark` in `Marketing`.
     Sought,
     /// All of a cell without quotes, in a table with this delimiter.
@@ -122,7 +124,7 @@ impl Slot {
             Self::SingleQuoted | Self::QuotedSetting | Self::SqlPiece => {
                 !value.contains(['\'', '\\', '\n', '\r'])
             }
-            Self::Nested => !value.contains(['\'', '"', '\\', '\n', '\r']),
+            Self::Nested | Self::Piece => !value.contains(['\'', '"', '\\', '\n', '\r']),
             Self::ConnectionString => Self::Nested.takes(value) && !value.contains(';'),
             // A properties file reads a backslash as an escape, and an INI file doesn't.
             Self::Property => is_bare(value) && !value.contains('\\'),
@@ -162,6 +164,7 @@ impl Slot {
             Self::Cell(_) => "a cell",
             Self::InCell(_) => "a cell without quotes",
             Self::QuotedCell(_) => "a cell in quotes",
+            Self::Piece => "a piece of a line that may be in quotes",
             Self::MarkdownCell => "a Markdown table",
             Self::SqlString(_) => "a string of SQL",
             Self::JsonIn(outer) => outer.name(),
