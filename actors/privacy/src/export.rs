@@ -199,14 +199,30 @@ fn cuts(
         let span = &finding.record_span;
         let about = owners.of_record(finding);
         if !about.is_empty() && !about.contains(&subject) && !span.is_empty() && !holds_linked(span) {
-            let is_json = finding.place == Place::Number
-                || matches!(json.get(span.start), Some(b'{' | b'[' | b'"' | b'\\'));
-            let text = if is_json { "null" } else { "[ANOTHER_PERSON]" };
-            cuts.push(Cut { span: span.clone(), text: text.to_owned() });
+            cuts.push(without_record(json, finding));
         }
     }
     cuts.sort_by_key(|cut| (cut.span.start, std::cmp::Reverse(cut.span.end)));
     cuts
+}
+
+/// Returns what removes the record of another person's value. The members of a flattened record leave their first name, so that JSON stays valid.
+fn without_record(json: &[u8], finding: &Finding) -> Cut {
+    let mut span = finding.record_span.clone();
+    let is_json =
+        finding.place == Place::Number || matches!(json.get(span.start), Some(b'{' | b'[' | b'"' | b'\\'));
+    span.start += json.get(span.clone()).and_then(member_name_length).unwrap_or(0);
+    let text = if is_json { "null" } else { "[ANOTHER_PERSON]" };
+    Cut { span, text: text.to_owned() }
+}
+
+/// Returns the length of the quoted name and the colon that JSON begins with, also in a string.
+fn member_name_length(json: &[u8]) -> Option<usize> {
+    let escapes = json.iter().take_while(|byte| **byte == b'\\').count();
+    let name = json[escapes..].strip_prefix(b"\"")?;
+    let quote = name.iter().position(|byte| *byte == b'"')?;
+    let value = name[quote + 1..].trim_ascii_start().strip_prefix(b":")?;
+    Some(json.len() - value.len())
 }
 
 /// Returns the spans that have any of these values, which are in order.

@@ -16,6 +16,8 @@ use crate::{Finding, REMEMBERED, REPEATED, TOKEN};
 
 /// A longer list is not of one person's addresses or cards.
 const MAX_DETAILS: usize = 16;
+/// A longer list of `contacts` is of other people.
+const MAX_CONTACTS: usize = 6;
 /// A longer name isn't compared, so that time stays linear.
 const MAX_NAME_BYTES: usize = 128;
 const ROOT: usize = 0;
@@ -150,9 +152,10 @@ struct Node<'f> {
     person: Person<'f>,
     /// The first person in its members, who counts after its own values.
     nested: Person<'f>,
-    /// The e-mail address, or else the name, in its items, and how many of them have it.
+    /// The first e-mail address or name in its items, how many of them have it, and how many have another.
     item_name: Option<&'f str>,
     namesakes: usize,
+    strangers: usize,
     /// Whether somebody whom it names stands in for its own person.
     has_stand_in: bool,
 }
@@ -220,6 +223,7 @@ impl<'f> Tree<'f> {
             nested: person,
             item_name: None,
             namesakes: 0,
+            strangers: 0,
             has_stand_in: false,
         });
         self.nodes.len() - 1
@@ -321,7 +325,9 @@ impl<'f> Tree<'f> {
             if is_own {
                 parent.nested = person.or(parent.nested);
             } else if let Some(name) = person.mail.or(person.name) {
-                parent.namesakes += usize::from(*parent.item_name.get_or_insert(name) == name);
+                let is_namesake = *parent.item_name.get_or_insert(name) == name;
+                parent.namesakes += usize::from(is_namesake);
+                parent.strangers += usize::from(!is_namesake);
             }
         }
     }
@@ -366,7 +372,13 @@ impl<'f> Tree<'f> {
         let is_sole = self.is_sole(node, outer);
         // One item with an address may be the next person's, after a record whose beginning is cut off.
         let is_repeated = list.children > 1 || node.person.mail.is_none();
-        let is_one_name = list.namesakes == list.children && is_repeated && !outer.is_among_others;
+        let is_only_name = list.namesakes > 0 && list.strangers == 0 && node.parent != outer.head;
+        let is_one_name =
+            (list.namesakes == list.children || is_only_name) && is_repeated && !outer.is_among_others;
+        let is_own_contact = list.part.relation == Relation::Contacts
+            && list.children <= MAX_CONTACTS
+            && node.person.name.is_none()
+            && !outer.is_among_others;
         // Details are somebody's only if the record has more than them.
         let has_more = list.part.relation != Relation::Detail || record.findings > list.findings;
         let is_apart = match self.relation(node) {
@@ -397,7 +409,10 @@ impl<'f> Tree<'f> {
             Relation::Detail => !has_more,
             // An event may have its person only in a URL or a message, beside details of its own.
             _ if !record.person.is_known && self.is_phrase_of_event(node, outer) => false,
-            _ => !record.person.is_known || node.person.differs_from(record.person, is_sole || is_one_name),
+            _ => {
+                let may_be_hers = is_sole || is_one_name || is_own_contact;
+                !record.person.is_known || node.person.differs_from(record.person, may_be_hers)
+            }
         };
         if is_apart { Tie::Apart } else { Tie::Joins }
     }

@@ -289,6 +289,21 @@ impl Fixture {
 }
 
 #[tokio::test]
+async fn a_flattened_record_keeps_its_first_key_and_anothers_leaves_valid_json() {
+    let fixture = Fixture::new().await;
+    let file = r#"{"user.0.id":1,"user.0.email":"ada@example.org","user.1.id":2,"user.1.email":"bob@example.org","user.1.plan":"tin"}"#;
+    let [certain, doubtful] = fixture.adas_content(file).await;
+    assert!([certain, doubtful].concat().contains("user.0.id"));
+
+    let data = fixture.call(SESSION).await;
+    let findings = data.detector.scan(file.as_bytes(), &Hints::default()).unwrap();
+    let ada = fixture.subject(ADA).await;
+    let parts = parts_of(&data.keys, file.as_bytes(), &findings, ada, true, &LookUp::default());
+    let whole: Value = serde_json::from_slice(&parts.doubtful.content_json.unwrap()).unwrap();
+    assert_eq!(whole, json!({ "user.0.id": 1, "user.0.email": ADA, "user.1.id": null }));
+}
+
+#[tokio::test]
 async fn rows_without_findings_are_not_hers() {
     let fixture = Fixture::new().await;
     for file in [

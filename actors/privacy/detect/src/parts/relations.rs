@@ -18,6 +18,11 @@ const ACTORS: [&str; 20] = [
     "commenter", "writer", "modifier", "principal", "rep",
 ];
 
+#[rustfmt::skip]
+const CONTACTS: [&str; 9] = [
+    "contact", "contacts", "contactinfo", "contactinformation", "contactchannels", "channels", "communication", "communications", "kontakte",
+];
+
 /// Who wrote a note about somebody else.
 const WRITERS: [&str; 6] = ["author", "author_email", "authoremail", "writer", "editor", "rep"];
 
@@ -26,6 +31,8 @@ pub(crate) enum Relation {
     None,
     /// Something that the record's person has: `phones`, `billing`.
     Detail,
+    /// `contacts`, which may be her numbers or her friends.
+    Contacts,
     /// `customer`
     Person,
     /// `customers`
@@ -43,8 +50,9 @@ impl Relation {
             Self::ThirdParty
         } else if (key.is_field() && key.role != Role::Person) || is_detail(name) {
             Self::Detail
+        } else if is_list && is_contacts(name) {
+            Self::Contacts
         } else if key.role != Role::Person || is_among(&["contact", "contacts"], name) {
-            // A person's `contacts` may be her numbers or her friends.
             Self::None
         } else if is_list || Self::is_plural(name) || name.eq_ignore_ascii_case("people") {
             Self::People
@@ -73,6 +81,10 @@ fn begins_with_third_party(keys: &Keys, name: &str) -> bool {
     let name = &name.as_bytes()[..name.len().min(MAX_KEY_BYTES)];
     let ends_word = |end: &usize| name[end - 1].is_ascii_alphabetic() && !name[*end].is_ascii_lowercase();
     (1..name.len()).filter(ends_word).any(|end| keys.read(&name[..end]).names_third_party())
+}
+
+fn is_contacts(name: &str) -> bool {
+    is_among(&CONTACTS, &name.replace(['_', '-', ' '], ""))
 }
 
 fn is_detail(name: &str) -> bool {

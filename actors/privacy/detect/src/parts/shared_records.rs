@@ -12,8 +12,9 @@ const MAX_PARTIES: usize = 4;
 pub(super) fn by_party(tree: &Tree<'_>, belongings: &[Belonging]) -> BTreeMap<usize, SharedRecord> {
     let mut parties = BTreeMap::<usize, Vec<usize>>::new();
     for (index, node) in tree.nodes.iter().enumerate().skip(ROOT + 1) {
-        let has_key =
-            node.part.is_party || (node.part.position.is_none() && node.part.relation != Relation::None);
+        let has_key = node.part.is_party
+            || (node.part.position.is_none()
+                && !matches!(node.part.relation, Relation::None | Relation::Contacts));
         let is_in_list = tree.nodes[node.parent].part.relation == Relation::People;
         if has_key && !is_in_list && belongings[index].head == index && belongings[index].row.is_none() {
             parties.entry(belongings[node.parent].head).or_default().push(index);

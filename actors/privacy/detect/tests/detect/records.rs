@@ -357,3 +357,24 @@ fn the_record_of_a_flattened_setting_has_all_its_lines() {
         assert_eq!(json[scan(&json)[0].record_span.clone()], hers.replace('\n', "\\n"));
     }
 }
+
+#[test]
+fn her_addresses_in_a_list_are_in_the_record_that_has_her_name() {
+    let cases = [
+        (r#""contacts":[{"email":"a@x.org"},{"phone":"+44 20 7946 0958"}]"#, "aaaa"),
+        (r#""contacts":[{"type":"home","email":"a@x.org"},{"type":"work","email":"b@x.org"}]"#, "aaaa"),
+        (r#""logins":[{"email":"a@x.org"},{"ip":"198.51.100.7"},{"email":"a@x.org"}]"#, "aaaaa"),
+        (r#""orders":[{"email":"a@x.org"},{"email":"b@x.org"}]"#, "aabc"),
+        (r#""contacts":[{"full_name":"Bob Hale","email":"b@x.org"},{"phone":"+44 20 7946 0958"}]"#, "aabba"),
+        (r#""email":"a@x.org","contacts":[{"email":"b@x.org"},{"email":"c@x.org"}]"#, "aaabc"),
+    ];
+    check(&cases, |members| format!(r#"[{{"full_name":"Ann Trew","dob":"1980-01-02",{members}}}]"#));
+}
+
+#[test]
+fn the_record_of_flattened_members_begins_with_its_first_key() {
+    let hers = r#""user.0.id":1,"user.0.last_name":"Velkov","user.0.email":"v@x.org","user.0.plan":"gold""#;
+    let his = hers.replace('0', "1").replace("v@", "w@");
+    let json = format!("{{{hers},{his}}}");
+    assert_eq!(&json[scan(&json)[0].record_span.clone()], hers);
+}

@@ -55,6 +55,13 @@ fn mailbox_end(text: &str, value: Range<usize>) -> usize {
     }
 }
 
+/// Returns where a member begins in the input, with the quote before its name.
+fn member_start(extent: &Extent<'_>) -> usize {
+    let is_quoted =
+        |within: &Leaf<'_>| within.text.get(..extent.first).is_some_and(|text| text.ends_with('"'));
+    extent.in_input(extent.first.saturating_sub(usize::from(extent.within.is_none_or(is_quoted))))
+}
+
 impl Scope<'_> {
     /// Returns whether it is a record in a list, or in a map by ids or days.
     fn is_unnamed_entry(&self, member: Member<'_>) -> bool {
@@ -107,7 +114,7 @@ impl<'d> Evidence<'d> {
         let may_be_part = is_marked || (is_record && scope.position.is_some());
         if !may_be_part {
             if member.shape == Shape::Scalar && !scope.has_plain_name {
-                let span = extent.in_input(extent.value.start)..extent.in_input(extent.value.end);
+                let span = member_start(extent)..extent.in_input(extent.value.end);
                 flattened::add(&mut outer.flattened, &mut self.parts, member.name(), span);
             }
             return;
@@ -189,7 +196,7 @@ impl<'d> Evidence<'d> {
         };
         let span = extent.in_input(extent.value.start)..extent.in_input(end);
         if member.shape == Shape::Scalar && !scope.has_plain_name {
-            flattened::add(&mut outer.flattened, &mut self.parts, name, span.clone());
+            flattened::add(&mut outer.flattened, &mut self.parts, name, member_start(extent)..span.end);
         } else if let Some(item) = scope.flattened {
             flattened::widen(item, &mut self.parts, name, span.clone());
         }

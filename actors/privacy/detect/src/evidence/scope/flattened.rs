@@ -25,15 +25,15 @@ fn item_of(key: &str) -> Option<&str> {
 }
 
 /// Adds a member to the last item, or begins the next.
-pub(super) fn add(last: &mut Option<Item>, parts: &mut Vec<Part>, key: &str, value: Range<usize>) {
+pub(super) fn add(last: &mut Option<Item>, parts: &mut Vec<Part>, key: &str, member: Range<usize>) {
     let Some(item) = item_of(key) else { return };
     let name = HASHER.hash_one(item);
     match last {
-        Some(item) if item.name == name => parts[item.part].span.end = value.end,
+        Some(item) if item.name == name => parts[item.part].span.end = member.end,
         _ => {
             let list = item.trim_end_matches(|sign: char| sign.is_ascii_digit() || "[._".contains(sign));
             *last = Some(Item { name, list: HASHER.hash_one(list), part: parts.len() });
-            parts.push(Part::line(value));
+            parts.push(Part::line(member));
         }
     }
 }
