@@ -112,6 +112,8 @@ pub fn may_identify(rest: &[u8], word: usize) -> bool {
             false
         }
         [b' ' | b'-' | b'.' | b'/' | b'+', b'0'..=b'9' | b'A'..=b'Z' | b'(', ..] | [b')' | b'(', ..] => true,
+        [b' ', b' ', b'0'..=b'9' | b'A'..=b'Z', ..] => word == 4 && rest[0].is_ascii_uppercase(),
+        [b' ', b'-', b' ', b'0'..=b'9', ..] => word == 4,
         // An IBAN in lower case.
         [b' ', b'a'..=b'z', ..] => word == 4 && rest[0].is_ascii_lowercase() && rest[1].is_ascii_lowercase(),
         _ => false,

@@ -134,6 +134,9 @@ impl<'d, 't> Scan<'d, 't> {
     }
 
     pub(crate) fn push(&mut self, start: usize, end: usize, rule: &'d Rule, confidence: f32, basis: Basis) {
+        if rule.row.name == "CREDIT_CARD" {
+            self.card_details(end);
+        }
         self.hits.push(Hit::new(start, end, &rule.data_type, confidence, basis));
     }
 
@@ -234,9 +237,6 @@ impl<'d, 't> Scan<'d, 't> {
                 {
                     self.push(start, end, rule, rule.row.confidence, Basis::Form);
                     next = next.max(end);
-                    if rule.row.name == "CREDIT_CARD" {
-                        self.card_details(end);
-                    }
                 }
             }
         }

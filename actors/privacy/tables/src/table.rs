@@ -192,7 +192,10 @@ impl<'t> Table<'t> {
         // Of two cells, the first may be the key of the second.
         let first = usize::from(self.width() == 2);
         let has_key = row.texts().skip(first).any(|text| shape::is_key(text, vocabulary));
+        // A field's description may end like a key: `password | The account's password`.
+        let is_description = self.width() == 2 && row.texts().any(shape::is_prose);
         if has_key
+            && !is_description
             && row.filled().all(shape::is_label)
             && position + 1 < self.rows.len()
             && Transposed::of(self, vocabulary).is_none()

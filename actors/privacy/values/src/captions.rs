@@ -60,7 +60,8 @@ pub fn is_instruction(value: &str) -> bool {
     matches!(
         value,
         "asc" | "desc" | "ASC" | "DESC" | "mask" | "redact" | "drop" | "hash" | "encrypt" | "tokenize"
-    ) || is_among(&ALGORITHMS, value)
+    ) || is_among(&["ascending", "descending"], value)
+        || is_among(&ALGORITHMS, value)
 }
 
 /// Returns whether a value names a form's widget or its class: `PasswordInput`, `signup-password-input`.

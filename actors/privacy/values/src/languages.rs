@@ -70,7 +70,7 @@ pub static TRANSLATIONS: &[(&str, &str)] = &[
     ("last", "họ"),
     ("date of birth", "تاريخ الميلاد|تاریخ تولد|תאריך לידה|जन्म तिथि|जन्मतिथि|วันเกิด|วันเดือนปีเกิด|ngày sinh|tanggal lahir|tgl lahir"),
     ("address", "العنوان|آدرس|כתובת|पता|ที่อยู่|địa chỉ|alamat"),
-    ("phone", "الهاتف|تلفن|الجوال|טלפון|נייד|फ़ोन|फोन|मोबाइल|โทรศัพท์|เบอร์โทร|เบอร์โทรศัพท์|điện thoại|telepon|nomor hp|no hp"),
+    ("phone", "sđt|الهاتف|تلفن|الجوال|טלפון|נייד|फ़ोन|फोन|मोबाइल|โทรศัพท์|เบอร์โทร|เบอร์โทรศัพท์|điện thoại|telepon|nomor hp|no hp"),
     ("password", "كلمة المرور|رمز عبور|كلمة السر|סיסמה|पासवर्ड|mật khẩu|kata sandi"),
     ("national id", "رقم الهوية|תעודת זהות|CCCD|CMND|nomor ktp|no ktp"),
 

@@ -88,11 +88,20 @@ pub(crate) fn is_other_setting(value: &str) -> bool {
     is_range
         || lists_name_services(value)
         || is_rate(value)
+        || is_size(value)
         // Where Docker mounts a secret, and how Compose escapes a command's `$`.
         || value.starts_with("/run/secrets/")
         || value.starts_with("$$(")
         || plausible::is_path_of_secret(value)
         || (value.starts_with("env(") && value.ends_with(')'))
+}
+
+/// Returns whether a text is the size of a file, as a listing has beside `password.txt`: `1.21 KB`.
+fn is_size(value: &str) -> bool {
+    const UNITS: [&str; 10] = ["B", "bytes", "kB", "KB", "MB", "GB", "TB", "KiB", "MiB", "GiB"];
+    value.split_once(' ').is_some_and(|(number, unit)| {
+        UNITS.contains(&unit) && plausible::is_digits(&number.replace(['.', ','], ""))
+    })
 }
 
 /// Returns whether a text limits a rate: `5/m/user`, `10/hour`.

@@ -20,9 +20,10 @@ use crate::{dates, names};
 
 /// What stands in a field that has no value.
 #[rustfmt::skip]
-const ABSENT: [&str; 26] = [
+const ABSENT: [&str; 27] = [
     "none", "null", "nil", "n/a", "na", "nan", "unknown", "undefined", "true", "false", "yes", "string", "str", "required", "optional",
     "redacted", "hidden", "empty", "not set", "not provided", "anonymous", "tbd", "\\N", "missing", "same as above", "not available",
+    "mandatory",
 ];
 /// What people type where they have no address.
 #[rustfmt::skip]

@@ -27,6 +27,8 @@ const MAX_BYTES: usize = 160;
 /// How many lines or parts, such as a name and a flat, may stand before a street.
 const MAX_LEADING_PARTS: usize = 2;
 const MAX_LINE_WORDS: usize = 9;
+/// The code of a state may stand between a town and its postcode.
+const MAX_STATE_LETTERS: usize = 3;
 
 /// A street with its number, as English, French and Germanic languages write it.
 static STREET: LazyLock<Regex> = LazyLock::new(|| {
@@ -252,10 +254,35 @@ pub fn leading_address(text: &str) -> Vec<Range<usize>> {
 /// Returns the parts of an address of one line or several: its street, its town, its postcode.
 pub fn parts(address: &str) -> impl Iterator<Item = &str> {
     let lines = address.split([',', '\n']).map(str::trim_ascii);
+    let streets = lines.clone().take(MAX_LEADING_PARTS + 1).filter_map(leading_street);
+    let after_streets = lines.clone().enumerate().filter_map(|(index, line)| match leading_street(line) {
+        Some(street) => Some(line[street.len()..].trim_ascii()),
+        None => (index > 0 && !is_address(line)).then_some(line),
+    });
     lines
-        .clone()
-        .chain(lines.take(MAX_LEADING_PARTS + 1).filter_map(leading_street))
+        .chain(streets)
+        .chain(after_streets.filter_map(town_and_postcode).flatten())
         .filter(move |part| !part.is_empty() && part.len() < address.len())
+}
+
+/// Returns whether a word has the form of a state's code.
+pub fn is_state(word: &str) -> bool {
+    word.len() <= MAX_STATE_LETTERS && word.chars().all(char::is_uppercase)
+}
+
+/// Divides `Exeter EX4 6QT`, `10115 Berlin` or `Dayton OH 45402`. The town is empty in `OH 45402`.
+fn town_and_postcode(line: &str) -> Option<[&str; 2]> {
+    if line.len() > MAX_BYTES {
+        return None;
+    }
+    let halves = line.match_indices(' ').map(|(space, _)| (&line[..space], &line[space + 1..]));
+    let postcode_last = halves.clone().find(|(_, end)| is_postcode(end));
+    let postcode_first =
+        || halves.rev().find(|(start, _)| is_postcode(start)).map(|(start, end)| (end, start));
+    let (town, postcode) = postcode_last.or_else(postcode_first)?;
+    let (before, last) = town.rsplit_once(' ').unwrap_or(("", town));
+    let town = if is_state(last) { before } else { town };
+    (!plausible::has_digit(town) && !is_among(&DWELLINGS, town)).then_some([town, postcode])
 }
 
 /// Returns the street that a line of an address begins with: `9 Ash Road` of `9 Ash Road Apt 4`.

@@ -157,9 +157,9 @@ pub(super) static ROWS: &[Row] = &[
         .examples(&["birth_year=«1980»", "birth_month=0"]),
 
     row("CREDIT_CARD", "the number of a payment card", CARD).check(checksums::card)
-        .alone(0.9, r"\d{13,19}|\d{4}(?: \d{4}){3}(?: \d{3}\b)?|\d{4}(?:-\d{4}){3}(?:-\d{3})?|\d{4}[ -]\d{6}[ -]\d{4,5}")
+        .alone(0.9, r"\d{13,19}|\d{4}(?: \d{4}){3}(?: \d{3}\b)?|\d{4}(?:-\d{4}){3}(?:-\d{3})?|\d{4}(?: - \d{4}){3}|\d{4}[ -]\d{6}[ -]\d{4,5}")
         .examples(&["«4111 1111 1111 1111» 123", "«378282246310005»", "4111 1111 1111 1112", "0000000000000000", "0.4111111111111111", "order_id=4111111111111111"]),
-    row("CREDIT_CARD", "", CARD).shape(r"\d{12,19}|\d{4}(?:[ .-]\d{4}){2,3}(?:[ .-]\d{1,3}\b)?|\d{4}[ -]\d{6}[ -]\d{4,5}").check(checksums::luhn)
+    row("CREDIT_CARD", "", CARD).shape(r"\d{12,19}|\d{4}(?:[ .-]\d{4}){2,3}(?:[ .-]\d{1,3}\b)?|\d{4}(?: {2,4}\d{4}){3}|\d{4}[ -]\d{6}[ -]\d{4,5}").check(checksums::luhn)
         .named("card|cc|ccn|pan|maestro|visa|mastercard|amex").fields("card|creditcard|cc|ccn|pan|card id|cardno")
         .examples(&["my card is «501800000009»", "card_number=«4111111111111112»", "my card is 501800000008"]),
     // The first track of a magnetic stripe.
@@ -172,7 +172,7 @@ pub(super) static ROWS: &[Row] = &[
     row("CARD_EXPIRY", "a card's expiry date", CARD_DETAIL).shape(r"\b[01]\d ?[/-] ?(?:20)?\d\d")
         .fields("card expiry|card expiration|card exp|cc exp|card expiry date|card expiration date").examples(&["card_expiry: «12/28»", "expiry: 12/28"]),
     row("IBAN_CODE", "an IBAN", IDENTIFIER).check(checksums::iban).fields("iban")
-        .alone(0.95, r"[A-Za-z]{2}\d\d(?:[A-Za-z0-9]{11,29}|(?:[ -][A-Za-z0-9]{1,23}){2,8})").shape(r"[A-Za-z]{2}\d\d(?: ?[A-Za-z0-9]){11,29}")
+        .alone(0.95, r"[A-Za-z]{2}\d\d(?:[A-Za-z0-9]{11,29}|(?:(?:[ -]|  )[A-Za-z0-9]{1,23}){2,8})").shape(r"[A-Za-z]{2}\d\d(?: ?[A-Za-z0-9]){11,29}")
         .examples(&["«DE89370400440532013000»", "«BE68 5390 0754 7034» from May", "DE89370400440532013001", "to «DE89 37040044 0532013000» today",
             "«ES91 2100 0418 45 0200051332»", "«FR76 30006 00001 12345678901 89»", "«gb29 nwbk 6016 1331 9268 19»"]),
     // An account in a statement of SWIFT's MT940, with its currency.
@@ -221,7 +221,7 @@ pub(super) static ROWS: &[Row] = &[
         .examples(&["VIN «1M8GDM9AXKP042788»", "VIN 1M8GDM9A1KP042788"]),
 
     row("MEDICAL_RECORD_NUMBER", "a medical record number", HEALTH).shape(ANY_NUMBER).check(is_long).context("mrn|medical record|patient id|patient number")
-        .fields("mrn|mrn id|med rec|medical record|patient id|patient number|chart no|chart number|hospital no|hospital number|patient no")
+        .fields("mrn|mrn id|med rec|patient acct|patient account|medical record|patient id|patient number|chart no|chart number|hospital no|hospital number|patient no")
         .examples(&["MRN «A-0048213»", "patient_id: 7"]),
     // A merge request's number is shorter.
     row("MEDICAL_RECORD_NUMBER", "", HEALTH).shape(ANY_NUMBER).check(|value| checksums::digits(value).len() >= 7).fields("mr no|mr number")

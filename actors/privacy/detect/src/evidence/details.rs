@@ -23,7 +23,16 @@ use crate::DataType;
 const EXPIRY_WORDS: [&str; 7] = ["exp", "expiry", "expiration", "expires", "expdate", "valid", "ablaufdatum"];
 const MONTHS: [&str; 12] =
     ["jan", "feb", "mar", "apr", "may", "jun", "jul", "aug", "sep", "oct", "nov", "dec"];
-const SECURITY_KEYS: [&str; 5] = ["cid", "prüfnummer", "prüfziffer", "sicherheitscode", "cryptogramme"];
+const SECURITY_KEYS: [&str; 8] = [
+    "cid",
+    "security no",
+    "security number",
+    "security digits",
+    "prüfnummer",
+    "prüfziffer",
+    "sicherheitscode",
+    "cryptogramme",
+];
 const SECURITY_WORDS: [&str; 5] = ["sec", "security", "verification", "card", "cc"];
 /// Keys that mean something of their own, and that queries also give to any column.
 const ALIASES: [&str; 4] = ["label", "value", "key", "item"];

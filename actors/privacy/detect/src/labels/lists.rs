@@ -87,6 +87,18 @@ fn is_padded_title(row: &[Label<'_>]) -> bool {
     row.len() > 2 && texts.count() <= 1 && !row.iter().any(|label| label.key.matters())
 }
 
+fn count_fields(row: &[Label<'_>]) -> usize {
+    row.iter().filter(|label| is_field(label)).count()
+}
+
+/// Returns whether a sheet's row has merged cells that head groups of the columns below.
+fn heads_groups(row: &[Label<'_>], below: &[Label<'_>]) -> bool {
+    let has_merged = row.len() < below.len() || row.iter().any(|label| label.text.is_empty());
+    has_merged
+        && row.iter().all(|label| label.text.is_empty() || is_heading(label))
+        && count_fields(row) < count_fields(below)
+}
+
 fn paired_columns(headings: &[Label<'_>]) -> Option<Rc<[Uses]>> {
     let uses = || headings.iter().map(|heading| Uses::of(&heading.text));
     let has = |wanted: Uses| uses().any(|uses| uses.has(wanted));
@@ -142,8 +154,9 @@ impl<'d> Items<'d> {
         let follows_labels = self.length <= MAX_TITLE_ROWS + 1
             && item.items.length > 2
             && item.items.labels.iter().all(is_heading)
-            && item.items.labels.iter().filter(|label| is_field(label)).count() > 1
-            && self.first_row.iter().skip(2).all(|label| label.text.is_empty());
+            && count_fields(&item.items.labels) > 1
+            && (self.first_row.iter().skip(2).all(|label| label.text.is_empty())
+                || (self.rows == 0 && heads_groups(&self.first_row, &item.items.labels)));
         if follows_labels {
             self.rows = 0;
             self.keyed_rows = 0;

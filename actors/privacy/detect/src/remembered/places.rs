@@ -3,6 +3,7 @@
 use std::ops::Range;
 
 use aesp_scan::Hit;
+use aesp_values::postal;
 
 use super::{PERSON, Remembered, cells::cell_hit};
 use crate::Detector;
@@ -11,8 +12,6 @@ use crate::Detector;
 const MAX_BYTES: usize = 96;
 /// The most words of a town or a postcode.
 const MAX_WORDS: usize = 4;
-/// A state's code may stand between the two.
-const MAX_STATE_LETTERS: usize = 3;
 
 impl Remembered {
     /// Returns the hidden cells that follow the streets and names among a text's hits, which are in order.
@@ -89,14 +88,12 @@ fn leading_places(
     let mut places = Vec::new();
     while let Some(first) = words.first() {
         let span_of = |count: usize| first.start..words[count - 1].end;
-        let is_state =
-            first.len() <= MAX_STATE_LETTERS && text[first.clone()].chars().all(char::is_uppercase);
         match (1..=words.len().min(MAX_WORDS)).rev().find(|count| is_place(&span_of(*count))) {
             Some(count) => {
                 places.push(span_of(count));
                 words = &words[count..];
             }
-            None if is_state => words = &words[1..],
+            None if postal::is_state(&text[first.clone()]) => words = &words[1..],
             None => break,
         }
     }

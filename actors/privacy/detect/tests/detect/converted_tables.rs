@@ -118,3 +118,11 @@ fn a_table_of_html_needs_no_header_cells() {
          <tr><td>Team</td><td>Sales</td><td>Audit</td></tr></table>",
     ]);
 }
+
+#[test]
+fn a_sheet_may_have_headings_for_groups_of_columns() {
+    check_texts(&[
+        r#"[["Person","","Work"],["Last name","Date of birth","Team"],["«PERSON Mokoena»","«DATE_OF_BIRTH 14/03/1984»","Sales"]]"#,
+        r#"{"values":[["","Customer","","Order"],["ID","Surname","DOB","Item","Total"],["1","«PERSON Mokoena»","«DATE_OF_BIRTH 1984-03-14»","Mug","4"]]}"#,
+    ]);
+}

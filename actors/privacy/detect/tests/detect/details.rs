@@ -448,6 +448,35 @@ fn a_column_of_streets_needs_no_header() {
 }
 
 #[test]
+fn a_town_that_stood_beside_its_postcode_is_known_after_its_street() {
+    for (address, text, expected) in [
+        (
+            "14 Larch Close, Exeter EX4 6QT",
+            "To 14 Larch Close, Exeter today",
+            "To [LOCATION], [LOCATION] today",
+        ),
+        (
+            "14 Larch Close Exeter EX4 6QT",
+            "To 14 Larch Close, Exeter today",
+            "To [LOCATION], [LOCATION] today",
+        ),
+        ("Lindenweg 4, 24103 Kiel", "Zum Lindenweg 4 in Kiel", "Zum [LOCATION] in [LOCATION]"),
+        ("Kerkstraat 4, 1012 AB Den Haag", "Kerkstraat 4 (Den Haag)", "[LOCATION] ([LOCATION])"),
+        ("9 Ash Road, San Diego CA 92101", "At 9 Ash Road, San Diego.", "At [LOCATION], [LOCATION]."),
+        (
+            "9 Ash Road, Dayton, OH 45402",
+            "At 9 Ash Road, 45402. OH well",
+            "At [LOCATION], [LOCATION]. OH well",
+        ),
+        ("9 Ash Road, Suite 1200, Dayton", "At 9 Ash Road, Suite B", "At [LOCATION], Suite B"),
+        ("14 Larch Close, Exeter EX4 6QT", "The train to Exeter", "The train to Exeter"),
+    ] {
+        let later = after(&format!("last_name,address\nQuist,\"{address}\"\n"));
+        assert_eq!(later(text), expected, "{address}");
+    }
+}
+
+#[test]
 fn a_hidden_postcode_or_town_is_known_after_its_street_and_under_an_alias() {
     let later = after(
         "last_name,street,zip,city\nQuist,8 Heron Lane,10115,Berlin\nNovak,9 Mill Road,92101,San Diego\n",
@@ -1151,5 +1180,20 @@ fn the_addresses_of_a_shop() {
         "Email,Shipping Zip\n«EMAIL_ADDRESS a@example.org»,'«LOCATION TR1 2XQ»\n",
         "Email,Description\n«EMAIL_ADDRESS a@example.org»,\"please ring «PHONE_NUMBER 07700 900741» or send to «LOCATION 3 Nook Road, Truro TR1 4AB»\"\n",
         "Email,Post To City,RECV_CITY,POCity\n«EMAIL_ADDRESS a@example.org»,«LOCATION Truro»,«LOCATION Leeds»,«LOCATION Bath»\n",
+    ]);
+}
+
+#[test]
+fn a_card_and_an_iban_are_found_with_wider_gaps_and_a_card_with_its_track() {
+    check_texts(&[
+        "card «CREDIT_CARD 5425  2334  3010  9903»",
+        "paid with «CREDIT_CARD 4111 - 1111 - 1111 - 1111»",
+        "to «IBAN_CODE DE89  3704  0044  0532  0130  00»  today",
+        "4111  1111  1111  1111",
+        "card «CREDIT_CARD 4111.1111.1111.1111» exp «CARD_EXPIRY 04/28»",
+        "Card: «CREDIT_CARD 4111 1111 1111 1111»\nSecurity no: «CARD_SECURITY_CODE 044»\n",
+        "%B«CREDIT_CARD 4539148803436467»^«PERSON BYRON/ADA»^«CARD_EXPIRY 2804»«CARD_SECURITY_CODE 101123456789»?\
+         ;«CREDIT_CARD 4539148803436467»=«CARD_EXPIRY 2804»«CARD_SECURITY_CODE 1011234567»?",
+        "Họ tên,SĐT\n«PERSON Trần Thị Mai»,«PHONE_NUMBER 0912345678»\n",
     ]);
 }

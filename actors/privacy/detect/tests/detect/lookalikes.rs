@@ -132,3 +132,14 @@ fn a_required_version_is_no_address() {
 fn a_range_of_lengths_is_no_password() {
     check_texts(&["| VER | PASSWD   |\n|-----|----------|\n| 1   | 1 to 255 |\n"]);
 }
+
+#[test]
+fn sizes_remarks_and_options_beside_a_key_are_no_values() {
+    check_texts(&[
+        "[FILE] password.txt                      1.21 KB\n[FILE] secret                             37 B\n",
+        "- `last_name`: Mandatory",
+        r#"{"sort":{"last_name":"ascending","first_name":"Descending"}}"#,
+        "| | |\n|---|---|\n| `password` | The account's password |\n| `host` | Where the server runs |\n| `port` | Its port |\n",
+        "const (\n\tflagPassword = \"db-password\"\n\tflagUser = \"db-user\"\n)",
+    ]);
+}

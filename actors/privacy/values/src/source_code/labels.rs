@@ -85,6 +85,7 @@ pub(super) fn is_label(key: &str, value: &str) -> bool {
         || AGGREGATIONS.contains(&value)
         || is_selector(&key_words, value, &value_words)
         || is_flag(key, &key_words, value)
+        || is_option(&key_words, value)
         || is_type(value)
         || is_file(value)
         || is_route(value)
@@ -117,6 +118,13 @@ fn is_flag(key: &str, words: &[&str], value: &str) -> bool {
     let is_event = words.len() > 2 && words[words.len() - 2].ends_with("ed");
     let is_variant = (words.len() > 3 || is_event) && key.ends_with("Password");
     (is_request && value.parse::<u32>().is_ok()) || (is_variant && value.parse::<u16>().is_ok())
+}
+
+/// Returns whether a constant has the name of a command's option: `flagPassword = "db-password"`.
+fn is_option(key: &[&str], value: &str) -> bool {
+    let [first, .., last] = key else { return false };
+    let names_option = is_among(&["flag", "opt", "option"], first);
+    names_option && is_letters_and(value, b"-") && value.ends_with(&last.to_ascii_lowercase())
 }
 
 /// Returns whether a text selects a form's control in CSS: `#pass-input`.
