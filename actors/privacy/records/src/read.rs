@@ -322,15 +322,15 @@ fn read_data<'t>(input: Input<'t, '_>, depth: usize, records: &mut Records<'t>) 
 
 /// Reads the layouts of pages and programs that have no sign between a key and its value.
 fn read_printed<'t>(input: Input<'t, '_>, records: &mut Records<'t>) {
+    leaders::read(input, records);
+    aesp_documents::redis::commands(input, records);
     // Most strings of JSON have one line.
     if memchr::memchr(b'\n', &input.text.as_bytes()[input.start..]).is_none() {
         return;
     }
-    leaders::read(input, records);
     dashes::read(input, records);
     side_by_side::read(input, records);
     redis::hashes(input, records);
-    aesp_documents::redis::commands(input, records);
     passwd::names(input, records);
 }
 

@@ -14,7 +14,7 @@ pub use self::{
     addressees::addressee,
     blocks::{
         AddressedBlock, addressed_blocks, addressed_blocks_in_html, after_identifier, block_below,
-        phone_below,
+        phone_below, phones_beside,
     },
     in_text::in_text,
     spellings::{

@@ -232,7 +232,7 @@ pub(super) static ROWS: &[Row] = &[
         .examples(&["insurance_id=«XYZ123456789»", "health insurance for 2025"]),
     // A number of digits alone is more likely a row's.
     row("HEALTH_INSURANCE_ID", "", HEALTH).shape(ANY_NUMBER).check(|value| is_long(value) && value.contains(char::is_alphabetic))
-        .weak_fields("member id|subscriber id|policy number")
+        .weak_fields("member id|subscriber id|policy number|policy no")
         .examples(&["dob: 1981-01-02\nmember_id: «W123456789»\n", "member_id: W123456789"]),
     row("US_MBI", "a Medicare beneficiary identifier", HEALTH)
         .alone(0.6, r"[1-9][AC-HJKMNP-RT-Y][AC-HJKMNP-RT-Y\d]\d-?[AC-HJKMNP-RT-Y][AC-HJKMNP-RT-Y\d]\d-?[AC-HJKMNP-RT-Y]{2}\d\d")

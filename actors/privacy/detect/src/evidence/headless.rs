@@ -9,7 +9,10 @@ mod odd_numbers;
 
 use std::{ops::Range, sync::LazyLock};
 
-use aesp_decode::words::{run_end, run_start};
+use aesp_decode::{
+    classes::Classes,
+    words::{run_end, run_start},
+};
 use aesp_records::{Event, HeadlessTable, table_around};
 use aesp_scan::Hit;
 use aesp_values::{
@@ -39,6 +42,15 @@ pub(super) struct Cell<'d> {
 /// Returns whether a hit names one person. As a whole cell, a national phone number is certain enough.
 pub(super) fn is_identifier(hit: &Hit<'_>) -> bool {
     hit.data_type.identifies && (hit.confidence >= WELL_FORMED || hit.data_type.name == "PHONE_NUMBER")
+}
+
+/// Returns whether one line may be a row with a date of birth, as `tail` returns it without its line break.
+#[inline]
+pub(super) fn may_be_row(line: &str, classes: Classes) -> bool {
+    classes.has(Classes::CAPITAL)
+        && classes.has(Classes::DIGIT)
+        && memchr::memchr3_iter(b',', b';', b'|', line.as_bytes()).nth(1).is_some()
+        && line.contains("19")
 }
 
 /// Returns the personal values and passwords in the rows that have no key among a text's records. `identifiers` are in order.

@@ -20,7 +20,7 @@ use aesp_values::{couples, postal, things};
 use super::{
     Evidence,
     accounts::Accounts,
-    aliases, declared, details, document_numbers,
+    aliases, declared, details, document_numbers, headless,
     names::{self, Name},
     scope::{HOLDS_NAMES, IN_DEPARTMENT, PERSONAL_KEY, PERSONAL_NULL, Scope, THING},
     text_records::KnownKeys,
@@ -186,6 +186,7 @@ impl<'d> Evidence<'d> {
             && !is_padded_word(bytes)
             && !self.is_plain_line(key, name, text, classes))
             || (classes.has(Classes::DIGIT) && !key.is_serial() && values::is_long_number(text))
+            || headless::may_be_row(text, classes)
             || details::is_expiry(name, text)
             || (self.detector.remembered.is_some()
                 && (aesp_values::names::is_caseless(text) || postal::is_postcode(text)))

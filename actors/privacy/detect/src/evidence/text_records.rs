@@ -183,7 +183,12 @@ impl<'d> Patterns<'d> {
 impl<'d> Evidence<'d> {
     /// Judges the records in a string, whose own hits are in `scratch`. Those that no value has taken stay there.
     #[inline]
-    pub(super) fn read_records(&mut self, scope: &Scope<'d>, string: &Leaf<'_>) -> Result<(), Error> {
+    pub(super) fn read_records(
+        &mut self,
+        scope: &Scope<'d>,
+        string: &Leaf<'_>,
+        is_row: bool,
+    ) -> Result<(), Error> {
         if string.text.len() < MIN_BYTES || !matches!(scope.declared, Declared::Nothing | Declared::Type(_)) {
             return Ok(());
         }
@@ -216,7 +221,7 @@ impl<'d> Evidence<'d> {
         if has_lines || (string.text.ends_with('>') && string.text.contains("<br")) {
             self.add_letters_and_speakers(string.text, plain.as_ref());
         }
-        if has_lines || !identifiers.is_empty() || !introduced.is_empty() {
+        if has_lines || is_row || !identifiers.is_empty() || !introduced.is_empty() {
             self.add_found("PERSON", addressees::CONFIDENCE, introduced);
             self.read_unkeyed(string, has_lines, events, &identifiers);
         }

@@ -14,7 +14,7 @@ use crate::{Error, parts::Part};
 /// The confidence of a name that only its line's place gives away.
 const BY_PLACE: f32 = 0.3;
 /// What notes put between a login and its password.
-const LOGIN_SEPARATORS: [&str; 2] = [" / ", ":"];
+const LOGIN_SEPARATORS: [&str; 4] = [" / ", " - ", " – ", ":"];
 
 impl<'d> Evidence<'d> {
     /// Adds them to `scratch`, which stays in order. `identifiers` are the text's.
@@ -46,6 +46,10 @@ impl<'d> Evidence<'d> {
                 password_after(&text[..end.copied().unwrap_or(text.len())], login)
             });
             self.add_found("PASSWORD", BY_KEY, passwords);
+            let addresses = identifiers.iter().filter(|hit| hit.data_type.name == "EMAIL_ADDRESS");
+            let phones =
+                addresses.flat_map(|address| postal::phones_beside(text, address.start..address.end));
+            self.add_found("PHONE_NUMBER", headless::CONFIDENCE, phones);
         }
         for cell in headless::personal_cells(text, events, identifiers) {
             let hit = self.hit_of(cell.data_type, headless::CONFIDENCE, cell.span);

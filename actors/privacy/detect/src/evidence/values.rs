@@ -20,7 +20,7 @@ use aesp_values::{
 use super::{
     Evidence, contacts, details, document_numbers,
     doubts::Kind,
-    goods,
+    goods, headless,
     scope::{
         ADDRESS, BORN, COUNTED, HALF_NAMED, IN_DEPARTMENT, IN_SHOP, NAMED, NAMES_PERSON, PERSONAL, SUPPLIED,
         Scope,
@@ -76,8 +76,10 @@ impl<'d> Evidence<'d> {
             self.weigh(scope, key, leaf, false);
             self.signs.note_value(self.detector, scope.uses, leaf.name(), text);
             let has_parts = || self.scratch.iter().any(|hit| hit.end - hit.start < text.len());
-            if classes.may_have_records() && (has_parts() || !self.has_no_records(text, classes)) {
-                self.read_records(scope, leaf)?;
+            let is_row = headless::may_be_row(text, classes);
+            if is_row || (classes.may_have_records() && (has_parts() || !self.has_no_records(text, classes)))
+            {
+                self.read_records(scope, leaf, is_row)?;
             }
             if matches!(scope.declared, Declared::Nothing) {
                 self.note_line(leaf)?;

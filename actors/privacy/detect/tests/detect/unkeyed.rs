@@ -443,3 +443,25 @@ fn json_that_a_query_builds_is_read_by_its_own_keys() {
         r#"[{"json_group_array(json_object('email',email,'address',address))": '[{"email":"«EMAIL_ADDRESS up@post.example»","address":"«LOCATION 4 Park Row, Bath»"}]'}]"#,
     ]);
 }
+
+#[test]
+fn one_line_needs_no_line_break() {
+    check_texts(&[
+        "«PERSON Tobias»,«PERSON Renner»,«DATE_OF_BIRTH 1979-11-21»,fine",
+        "1002;Herr;«PERSON Uwe»;«PERSON Kowalczyk»;«DATE_OF_BIRTH 19.12.1958»;«LOCATION Ringstr. 71»",
+        "INSERT INTO t VALUES (1,'«PERSON Jowan»','«PERSON Nance»','«DATE_OF_BIRTH 1981-04-12»');",
+        "Last name: . . . . . . «PERSON Lovelace»",
+        "redis-cli HSET user:1 last_name '«PERSON de Vries»'",
+        "Rome, Paris, London in 1999",
+    ]);
+}
+
+#[test]
+fn a_password_or_a_phone_number_may_stand_beside_an_address() {
+    check_texts(&[
+        "Netflix - «EMAIL_ADDRESS tav@example.org» - «PASSWORD Sunfl0wer22»",
+        "Madrid · «PHONE_NUMBER 612 345 678» · «EMAIL_ADDRESS xa@example.org»",
+        "«EMAIL_ADDRESS xa@example.org» • «PHONE_NUMBER 612 345 678»\n",
+        "«EMAIL_ADDRESS xa@example.org» · 12 500 points",
+    ]);
+}

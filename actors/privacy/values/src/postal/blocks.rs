@@ -6,7 +6,10 @@ use aesp_records::is_among;
 use regex::bytes::Regex;
 
 use super::{MAX_BYTES, TOWN, ends_with_house, is_address, is_house, leading_address, may_be_line};
-use crate::{given_names, margins, named_lines::is_closing, names, patterns::ascii, places, plausible};
+use crate::{
+    checksums::digits, given_names, margins, named_lines::is_closing, names, patterns::ascii, places,
+    plausible,
+};
 
 const MAX_BLOCK_LINES: usize = 6;
 /// How many lines with a phone number or a mail address may stand above an address.
@@ -18,6 +21,9 @@ const MAX_NAME_BYTES: usize = 48;
 const GUTTER: &str = "    ";
 /// What a CV or a letterhead puts between an address and a phone number.
 const DETAIL_SEPARATORS: [&str; 3] = [" | ", " · ", " • "];
+/// A bar may as well part the cells of a table.
+const DOTS: [&str; 2] = [" · ", " • "];
+const PHONE_DIGITS: Range<usize> = 8..12;
 /// What stands between a street and its town in one line.
 const TOWN_SEPARATORS: [&str; 7] = [", ", " - ", " – ", " — ", " · ", " • ", " / "];
 
@@ -107,6 +113,22 @@ pub fn phone_below(text: &str, end: usize) -> Option<Range<usize>> {
         lines.take_while(|line| !line.is_empty()).find(|line| plausible::plain_national_phone(line))?;
     let start = phone.as_ptr().addr() - text.as_ptr().addr();
     Some(start..start + phone.len())
+}
+
+/// Returns the numbers in groups that dots set off from an e-mail address, as at the head of a CV: `612 345 678 · xa@example.org`.
+pub fn phones_beside(text: &str, address: Range<usize>) -> impl Iterator<Item = Range<usize>> {
+    let is_in_number = |sign: char| sign.is_ascii_digit() || sign == ' ';
+    let near = text.ceil_char_boundary(address.start.saturating_sub(MAX_BYTES));
+    let before = DOTS.iter().find_map(|dot| text[near..address.start].strip_suffix(dot));
+    let before = before.map(|before| &before[before.trim_end_matches(is_in_number).len()..]);
+    let rest = &text[address.end..text.floor_char_boundary(address.end + MAX_BYTES)];
+    let after = DOTS.iter().find_map(|dot| rest.strip_prefix(dot));
+    let after = after.map(|after| &after[..after.len() - after.trim_start_matches(is_in_number).len()]);
+    let is_phone = |number: &&str| number.contains(' ') && PHONE_DIGITS.contains(&digits(number).len());
+    before.into_iter().chain(after).map(str::trim_ascii).filter(is_phone).map(move |phone| {
+        let start = phone.as_ptr().addr() - text.as_ptr().addr();
+        start..start + phone.len()
+    })
 }
 
 fn is_contact(line: &str) -> bool {
