@@ -24,6 +24,7 @@ mod mentions;
 mod nested;
 mod notes;
 mod ownership;
+mod replies;
 mod shared;
 mod sides;
 mod sole;
@@ -163,6 +164,7 @@ impl Owners {
             bodies::link(&mut owners.values, raw, &parties, &owners.shared);
             events::link(&mut owners.values, raw, &parties);
             mails::link(&mut owners.values, raw, &parties);
+            replies::link(&mut owners.values, raw, &parties);
             log_lines::link(&mut owners.values, raw, &parties);
             changes::link(&mut owners.values, raw, &parties);
         }

@@ -91,7 +91,7 @@ fn is_greeted(raw: &[u8], name: &Finding) -> bool {
 }
 
 /// Returns the part of its line that stands before an address.
-fn line_before(raw: &[u8], address: &Finding) -> String {
+pub(super) fn line_before(raw: &[u8], address: &Finding) -> String {
     let start = address.span.start;
     let before =
         String::from_utf8_lossy(raw.get(start.saturating_sub(LINE_BYTES)..start).unwrap_or_default());

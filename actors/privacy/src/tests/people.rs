@@ -700,3 +700,17 @@ async fn her_firm_on_an_invoice_is_no_second_person() {
         assert_eq!(checked.is_ok(), is_one, "{customer}");
     }
 }
+
+#[tokio::test]
+async fn a_name_that_a_list_passed_on_goes_with_the_address_for_replies() {
+    let from = "From: \"'Ada Byron' via Sales\" <sales@acme.example>";
+    for (text, is_hers) in [
+        (format!("{from}\nReply-To: {ADA}\nSubject: Move\n\nHello\n"), true),
+        (format!("Reply-To: {ADA}\r\n{from}\r\nSubject: Move\r\n\r\nHello\r\n"), true),
+        (format!("{from}\nTo: bob@example.org\n\nFrom: cy@example.org\nReply-To: {ADA}\n\nHello\n"), false),
+    ] {
+        let fixture = Fixture::new().await;
+        fixture.tokenized(SESSION, &json!({ "text": text })).await;
+        assert_eq!(exported(&fixture, ADA).await.contains(&"Ada Byron".to_owned()), is_hers, "{text}");
+    }
+}
