@@ -6,31 +6,26 @@
 mod addresses;
 mod details;
 mod odd_numbers;
+mod search;
 
-use std::{ops::Range, sync::LazyLock};
+use std::ops::Range;
 
-use aesp_decode::{
-    classes::Classes,
-    words::{run_end, run_start},
-};
-use aesp_records::{Event, HeadlessTable, table_around};
+use aesp_records::HeadlessTable;
 use aesp_scan::Hit;
 use aesp_values::{
     everyday,
     given_names::{self, letters},
     mailbox::Mailbox,
-    names, passwords, plausible, things,
+    names, plausible, things,
 };
 use ahash::AHashSet;
-use memchr::memmem::Finder;
 
+pub(super) use self::search::{may_be_row, personal_cells};
 use super::{certainty::WELL_FORMED, unlisted};
 
 pub(super) const CONFIDENCE: f32 = 0.85;
 /// In fewer rows, the values of any column may all differ.
 const MIN_DISTINCT_ROWS: usize = 3;
-const MAX_NAME_BYTES: usize = 48;
-const MAX_STRING_BYTES: usize = 1_024;
 /// A later date is more likely that of an order or a contract.
 const BIRTH_YEARS: Range<u16> = 1900..2010;
 
@@ -42,110 +37,6 @@ pub(super) struct Cell<'d> {
 /// Returns whether a hit names one person. As a whole cell, a national phone number is certain enough.
 pub(super) fn is_identifier(hit: &Hit<'_>) -> bool {
     hit.data_type.identifies && (hit.confidence >= WELL_FORMED || hit.data_type.name == "PHONE_NUMBER")
-}
-
-/// Returns whether one line may be a row with a date of birth, as `tail` returns it without its line break.
-#[inline]
-pub(super) fn may_be_row(line: &str, classes: Classes) -> bool {
-    classes.has(Classes::CAPITAL)
-        && classes.has(Classes::DIGIT)
-        && memchr::memchr3_iter(b',', b';', b'|', line.as_bytes()).nth(1).is_some()
-        && line.contains("19")
-}
-
-/// Returns the personal values and passwords in the rows that have no key among a text's records. `identifiers` are in order.
-pub(super) fn personal_cells<'d>(text: &str, events: &[Event<'_>], identifiers: &[Hit<'d>]) -> Vec<Cell<'d>> {
-    let keyed_end = |event: &Event<'_>| match event {
-        Event::Value(value) if value.key.as_ref().is_some_and(|key| !key.is_empty()) => Some(value.span.end),
-        _ => None,
-    };
-    let mut keyed_ends: Vec<_> = events.iter().filter_map(keyed_end).collect();
-    keyed_ends.sort_unstable();
-    let mut cells = Vec::new();
-    let mut floor = 0;
-    let mut anchors: Vec<_> = identifiers.iter().map(|hit| hit.start..hit.end).collect();
-    if identifiers.iter().all(|hit| hit.confidence < WELL_FORMED) {
-        anchors.extend(telling_cells(text));
-        anchors.extend(aligned_birth_dates(text));
-        anchors.sort_by_key(|anchor| anchor.start);
-    }
-    // An anchor may have a value's quotes and brackets too.
-    let has_key = |anchor: &Range<usize>| {
-        keyed_ends
-            .get(keyed_ends.partition_point(|end| *end <= anchor.start))
-            .is_some_and(|end| *end <= anchor.end)
-    };
-    for anchor in anchors.into_iter().filter(|anchor| !has_key(anchor)) {
-        let string = string_around(text, &anchor, &keyed_ends).unwrap_or(0..text.len());
-        if anchor.start >= floor
-            && let Some(found) = table_around(&text[..string.end], anchor, floor.max(string.start))
-        {
-            floor = found.end;
-            if is_hl7_segment(text, &found) {
-                continue;
-            }
-            let table = Table::new(text, found, identifiers, &keyed_ends);
-            cells.extend(table.personal_cells());
-            cells.extend(table.odd_numbers(identifiers));
-        }
-    }
-    cells
-}
-
-/// Returns the inside of the keyed string of Python that has a value. The commas outside it part no cells.
-fn string_around(text: &str, value: &Range<usize>, keyed_ends: &[usize]) -> Option<Range<usize>> {
-    let end = *keyed_ends.get(keyed_ends.partition_point(|end| *end < value.end))?;
-    if end > value.start + MAX_STRING_BYTES || !text[end..].starts_with('\'') {
-        return None;
-    }
-    let near = text.ceil_char_boundary(value.start.saturating_sub(MAX_STRING_BYTES));
-    let quote = near + text[near..end].rfind('\'')?;
-    (quote < value.start && text[..quote].ends_with("': ")).then_some(quote + 1..end)
-}
-
-/// The standard gives the keys of a segment's fields, unless its name begins with `Z`.
-fn is_hl7_segment(text: &str, table: &HeadlessTable) -> bool {
-    let name = table.rows.first().and_then(|cells| cells.first());
-    text.starts_with("MSH|")
-        && name.is_some_and(|name| name.len() == 3 && !text[name.clone()].starts_with('Z'))
-}
-
-/// Returns the cells that may be a name and end at a delimiter, and those that may be a password and end their line.
-fn telling_cells(text: &str) -> Vec<Range<usize>> {
-    let bytes = text.as_bytes();
-    let is_in_name = |byte: u8| byte.is_ascii_alphabetic() || byte == b' ' || !byte.is_ascii();
-    let name_before = |delimiter: usize| {
-        let end = delimiter - usize::from(matches!(bytes[..delimiter], [.., b'"' | b'\'' | b' ']));
-        let cell = text
-            .get(run_start(bytes, end, MAX_NAME_BYTES, is_in_name)..end)?
-            .trim_start_matches([' ', '\u{feff}']);
-        unlisted::may_be_name(cell).then_some(end - cell.len()..end)
-    };
-    let password_after = |delimiter: usize| {
-        let rest = &bytes[delimiter + 1..bytes.len().min(delimiter + 1 + passwords::MAX_BYTES)];
-        let length = run_end(rest, 0, |byte| byte.is_ascii_graphic() && byte != bytes[delimiter]);
-        let cell = delimiter + 1..delimiter + 1 + length;
-        let ends_line = matches!(bytes.get(cell.end), None | Some(b'\r' | b'\n'));
-        (ends_line && passwords::is_mixed(&text[cell.clone()])).then_some(cell)
-    };
-    let is_tight = |at: &usize| bytes.get(at + 1).is_some_and(|next| !next.is_ascii_whitespace());
-    let parts_strings = |at: &usize| bytes[..*at].ends_with(b"'") && bytes[*at..].starts_with(b", '");
-    let delimiters =
-        memchr::memchr3_iter(b',', b';', b'\t', bytes).filter(|at| is_tight(at) || parts_strings(at));
-    let bars = memchr::memchr_iter(b'|', bytes);
-    delimiters.chain(bars).filter_map(|at| name_before(at).or_else(|| password_after(at))).collect()
-}
-
-/// Returns the dates of the last century that follow a common given name and a gap, as in the rows of a printed frame.
-fn aligned_birth_dates(text: &str) -> impl Iterator<Item = Range<usize>> {
-    static CENTURY: LazyLock<Finder<'static>> = LazyLock::new(|| Finder::new("  19"));
-    let follows_name = |gap: &usize| {
-        let before = &text[text.ceil_char_boundary(gap.saturating_sub(MAX_NAME_BYTES))..*gap];
-        before.ends_with(char::is_alphabetic) && before.split_ascii_whitespace().rev().take(2).any(is_given)
-    };
-    let gaps = CENTURY.find_iter(text.as_bytes()).filter(follows_name);
-    let dates = gaps.map(|gap| gap + "  ".len()..gap + "  1981-01-02".len());
-    dates.filter(|date| text.get(date.clone()).is_some_and(plausible::is_date))
 }
 
 fn is_given(value: &str) -> bool {

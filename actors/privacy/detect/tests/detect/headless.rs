@@ -134,3 +134,19 @@ fn a_town_follows_its_street_also_without_a_postcode() {
         "1,«PERSON Ann Trewin»,«EMAIL_ADDRESS a@x.de»,«LOCATION 4 Mill Lane»,Active\n2,«PERSON Bob Quist»,«EMAIL_ADDRESS b@x.de»,«LOCATION 5 Mill Lane»,Closed\n",
     ]);
 }
+
+#[test]
+fn an_address_elsewhere_in_the_text_changes_nothing_in_rows_without_one() {
+    let rows = "«PERSON Laura»,«PERSON Fischer»,«DATE_OF_BIRTH 1974-03-14»,G4\n«PERSON James»,«PERSON Wright»,«DATE_OF_BIRTH 1975-03-15»,G5\n";
+    let contacts = "1;«PERSON Mary Jones»;«EMAIL_ADDRESS mary.jones@example.org»\n2;«PERSON John Smith»;«EMAIL_ADDRESS john.smith@example.org»\n";
+    let hunk =
+        format!("--- a/x.csv\n+++ b/x.csv\n@@ -6,2 +6,2 @@\n {}\n", rows.trim_end().replace('\n', "\n+"));
+    check_texts(&[
+        &format!("Ask «EMAIL_ADDRESS ravi@example.org»\n\n{rows}"),
+        &format!("{rows}\nsent by «EMAIL_ADDRESS ravi@example.org»\n"),
+        &format!("{rows}\n{contacts}\n{rows}"),
+        &format!(
+            "commit ef58c8d\nAuthor: «PERSON Ravi Subramanian» <«EMAIL_ADDRESS ravi@example.org»>\n\n    Fix a grade\n\n{hunk}"
+        ),
+    ]);
+}
