@@ -60,6 +60,7 @@ impl Privacy {
             }
             Self::Disable => {
                 set(ctx, MODE, "OFF".into(), 0).await?;
+                ctx.console.note("Tokens and masks that agents still hold now reach tools as they are, and may be written over real values. Have agents that write start again.")?;
                 status(ctx).await
             }
             Self::Status => status(ctx).await,

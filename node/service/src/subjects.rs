@@ -20,6 +20,19 @@ impl Base {
         Ok(subject)
     }
 
+    /// Returns a warning if a hold went to an account whose name is an e-mail address, and so keeps nothing that tools say about its person.
+    pub async fn account_hold_warning(&self, tenant: TenantId, named: &str) -> Result<Option<String>, Error> {
+        let is_account = self.views.get(tenant).await?.identity.by_name(named.trim()).is_some();
+        if !is_account || !named.contains('@') {
+            return Ok(None);
+        }
+        let customer = self.customer(tenant, named).await?;
+        Ok(Some(format!(
+            "the hold covers only the account of this name; to also keep what tools return with this address, \
+             place a second one: aesp audit hold place --subject {customer} --reason TEXT"
+        )))
+    }
+
     /// As [`Base::data_subject`], for a name that is resolved.
     pub async fn subject_id(&self, tenant: TenantId, name: &SubjectName) -> Result<PrincipalId, Error> {
         let named = name.identifier.as_str();

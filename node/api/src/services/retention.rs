@@ -12,6 +12,7 @@ use aesp_proto::{
         ReleaseLegalHoldRequest, RetentionPolicy, RetentionRule, RunAuditArchiveRequest,
         RunAuditArchiveResponse, SetRetentionPolicyRequest, retention_service_server,
     },
+    warning,
 };
 use aesp_retention::{
     Destruction, Enforcer, Hold, HoldScope, Limits, NewHold, NewPolicy, NewRule, Partition, Released,
@@ -120,6 +121,10 @@ impl retention_service_server::RetentionService for Retention {
             }
         };
         let principal = self.base.checked(&granted, &resource, principal.await).await?;
+        let warning = self
+            .base
+            .checked(&granted, &resource, self.base.account_hold_warning(tenant, &asked.subject).await)
+            .await?;
         let new = NewHold {
             scope: HoldScope { principal, from: moment(asked.from_ms), to: moment(asked.to_ms) },
             reason: reasons::stored(&self.base, tenant, &asked.reason),
@@ -135,7 +140,7 @@ impl retention_service_server::RetentionService for Retention {
                 Ok(place_hold(tx, tenant, id, new).await?)
             })
         });
-        Ok(Response::new(hold_on_the_wire(id, placed.await?)))
+        Ok(warning::respond(hold_on_the_wire(id, placed.await?), warning.as_slice()))
     }
 
     async fn release_legal_hold(

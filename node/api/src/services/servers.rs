@@ -16,7 +16,7 @@ use aesp_toolsets::Present;
 use futures::FutureExt as _;
 use tonic::{Request, Response, Status};
 
-use super::{Base, catalog::Catalog, enter, toolset_warnings};
+use super::{Base, catalog::Catalog, enter, toolset_warnings, warnings};
 
 /// The servers' definitions, and what their bridges report of them.
 pub struct Servers {
@@ -150,8 +150,11 @@ impl ServerService for Servers {
         let granted = self.base.grant(&entry, &entry.message.tenant_id).await?;
         let name = entry.message.name;
         self.base.checked(&granted, "server", aesp_servers::check_name(&name)).await?;
-        let before = Present::from(&*self.base.views.get(granted.tenant()).await.map_err(Error::from)?);
+        let view = self.base.views.get(granted.tenant()).await.map_err(Error::from)?;
+        let mut warnings = warnings::privacy::of_removal(&view, &name);
+        let before = Present::from(&*view);
         let deleted = self.catalog.delete_server(&granted, &name).boxed().await?;
-        Ok(warning::respond(deleted, &toolset_warnings::since(&self.base, &granted, before).await))
+        warnings.extend(toolset_warnings::since(&self.base, &granted, before).await);
+        Ok(warning::respond(deleted, &warnings))
     }
 }

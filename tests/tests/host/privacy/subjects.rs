@@ -320,3 +320,19 @@ async fn an_export_sends_no_page_without_data_but_its_last() {
     let second = officer.privacy().export_data_subject(request).await.unwrap().into_inner();
     assert!(second.next_cursor.is_empty() || !second.events.is_empty(), "{second:?}");
 }
+
+#[tokio::test]
+async fn a_hold_on_an_account_that_is_named_by_its_address_says_how_to_hold_her_records() {
+    let world = World::new().await.unwrap();
+    world.acme.account("ines@example.org", &[]).await.unwrap();
+    let officer = Officer::of(&world.host, &world.acme).await;
+
+    let placed =
+        officer.command("audit hold place --subject ines@example.org --reason case").output().await.unwrap();
+    let said = String::from_utf8_lossy(&placed.stderr);
+    let remedy = said.lines().find_map(|line| line.split_once("a second one: aesp ")).expect(&said).1;
+    let second = officer.run(remedy).await;
+
+    let erasure = format!("privacy erase --subject {}", second["principal_id"].as_str().unwrap());
+    assert!(fails(officer.command(&erasure)).await.contains(second["hold_id"].as_str().unwrap()));
+}

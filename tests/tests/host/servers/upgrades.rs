@@ -354,4 +354,9 @@ async fn a_new_prefix_waits_for_the_privacy_rules_that_name_the_old_one() {
 
     enable("'w_*', 'v_*'").await;
     assert!(wiki.upgrade().await.changes.iter().any(|change| change.name == "v_read" && change.applied));
+
+    let removal = v1::DeleteServerRequest { tenant_id: wiki.tenant(), name: "wiki".into() };
+    let removed = wiki.0.administrator.servers().delete_server(removal).await.unwrap();
+    let warnings = Vec::from_iter(aesp_proto::warning::of(&removed)).join("\n");
+    assert!(warnings.contains("privacy rules") && warnings.contains("v_read"), "{warnings}");
 }

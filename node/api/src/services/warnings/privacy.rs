@@ -1,4 +1,6 @@
-//! Warns of privacy rules that refuse every call of a tool, or that damage what a tool writes.
+//! Warns of privacy rules that refuse every call of a tool, that damage what a tool writes, or whose tools go.
+
+use std::collections::BTreeSet;
 
 use aesp_call::View;
 use aesp_catalog::Effects;
@@ -33,6 +35,33 @@ pub(in crate::services) fn warnings(view: &View, text: &str, has_name_model: boo
         )
     }));
     warnings
+}
+
+/// Returns what protects a server's tools by their names, and wouldn't protect the same program under another.
+pub(in crate::services) fn of_removal(view: &View, server: &str) -> Vec<String> {
+    let tag = aesp_servers::tag(server);
+    let contracts = view.catalog.all().map(|tool| tool.contract());
+    let own = contracts.filter(|contract| contract.tags().contains(&tag));
+    let rules = view.tenant.config().privacy().rules().ok();
+    let mut with_consent = BTreeSet::new();
+    let mut with_rules = BTreeSet::new();
+    for contract in own {
+        if contract.purposes().next().is_some() {
+            with_consent.insert(contract.name());
+        }
+        if rules.as_ref().is_some_and(|rules| rules.weaken_on_rename(contract.name(), "")) {
+            with_rules.insert(contract.name());
+        }
+    }
+    let warning = |tools: BTreeSet<&str>, control: &str, remedy: &str| {
+        let named = Vec::from_iter(tools.into_iter().take(MAX_MISSING)).join(", ");
+        (!named.is_empty()).then(|| {
+            format!("if you add this server under another name, {remedy}: {control} only for {named}")
+        })
+    };
+    let consent = warning(with_consent, "consent was checked", "tag its tools again");
+    let rules = warning(with_rules, "some rules hold", "add its tools to the privacy rules");
+    consent.into_iter().chain(rules).collect()
 }
 
 /// Returns whether a rule irreversibly masks the arguments of a tool that writes, without saying so.
