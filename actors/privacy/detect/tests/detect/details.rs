@@ -1197,3 +1197,11 @@ fn a_card_and_an_iban_are_found_with_wider_gaps_and_a_card_with_its_track() {
         "Họ tên,SĐT\n«PERSON Trần Thị Mai»,«PHONE_NUMBER 0912345678»\n",
     ]);
 }
+
+#[test]
+fn a_street_of_any_name_is_found_with_its_number_written_otherwise() {
+    let later = after("last_name,street\nHeyde,Am Graben 3a\n");
+    for text in ["an Am Graben 3 a heute", "an Am Graben3a heute"] {
+        assert_eq!(later(text), "an [LOCATION] heute");
+    }
+}

@@ -2,7 +2,7 @@
 
 use aesp_records::is_among;
 
-use super::{ENDINGS, STREET, is_address};
+use super::{ENDINGS, STREET, ends_with_house, is_address};
 use crate::everyday::{is_common_word, is_distinctive};
 
 const DIRECTIONS: [[&str; 2]; 4] = [["N", "North"], ["E", "East"], ["S", "South"], ["W", "West"]];
@@ -42,7 +42,8 @@ fn other_of(pairs: &[[&'static str; 2]], word: &str) -> Option<&'static str> {
 pub fn with_other_joints(street: &str) -> Option<[String; 2]> {
     let (name, number) = street.rsplit_once(' ')?;
     let is_number = number.starts_with(|first: char| first.is_ascii_digit());
-    (is_number && is_address(street)).then(|| [format!("{name}{number}"), format!("{name} Nr. {number}")])
+    (is_number && (is_address(street) || ends_with_house(street)))
+        .then(|| [format!("{name}{number}"), format!("{name} Nr. {number}")])
 }
 
 /// Returns a street with a space before the letter of its house number: `Lindenweg 4 a`.
@@ -50,7 +51,7 @@ pub fn with_other_joints(street: &str) -> Option<[String; 2]> {
 pub fn with_detached_letter(street: &str) -> Option<String> {
     let has_letter = matches!(street.as_bytes(), [.., b'0'..=b'9', b'a'..=b'z' | b'A'..=b'Z']);
     let (rest, letter) = has_letter.then(|| street.split_at(street.len() - 1))?;
-    is_address(street).then(|| format!("{rest} {letter}"))
+    (is_address(street) || ends_with_house(street)).then(|| format!("{rest} {letter}"))
 }
 
 /// Returns a street without its house's number, unless that leaves a name that many towns and sentences have: `High Street`.
