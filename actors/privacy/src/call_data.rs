@@ -166,7 +166,8 @@ impl CallData {
         if !self.named.contains(&subject) {
             self.named.push(subject);
         }
-        self.look_up = LookUp { aliases: std::mem::take(&mut self.look_up.aliases), ..LookUp::default() };
+        let LookUp { aliases, joins_people, .. } = std::mem::take(&mut self.look_up);
+        self.look_up = LookUp { aliases, joins_people, ..LookUp::default() };
         self.received.insert((subject, Direction::Arguments, form));
         Ok(())
     }

@@ -29,6 +29,9 @@ pub struct LookUp {
     pub(crate) types: BTreeSet<String>,
     /// Whether the answer came in chunks. No chunk shows whether the whole is about one person.
     pub is_streamed: bool,
+    /// Whether a query joins two tables of people. No row of its answer is then certainly about one person.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub(crate) joins_people: bool,
     /// The sensitive columns that a query in the arguments renames, by their new names.
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]
     pub(crate) aliases: BTreeMap<String, String>,
@@ -54,15 +57,18 @@ impl CallData {
     pub fn note_look_up(&mut self, json: &[u8], findings: &[Finding], restored: &HashMap<String, Restored>) {
         self.look_up = self.looked_up(as_scanned(json, findings), findings, restored).unwrap_or_default();
         if QUERY.is_match(json) {
-            self.note_aliases(&serde_json::from_slice(json).unwrap_or_default());
+            self.note_queries(&serde_json::from_slice(json).unwrap_or_default());
         }
     }
 
-    fn note_aliases(&mut self, argument: &Value) {
+    fn note_queries(&mut self, argument: &Value) {
         match argument {
-            Value::String(query) => self.look_up.aliases.extend(self.detector.aliases_in(query)),
-            Value::Array(items) => items.iter().for_each(|item| self.note_aliases(item)),
-            Value::Object(members) => members.values().for_each(|member| self.note_aliases(member)),
+            Value::String(query) => {
+                self.look_up.aliases.extend(self.detector.aliases_in(query));
+                self.look_up.joins_people |= condition::joins_people(query);
+            }
+            Value::Array(items) => items.iter().for_each(|item| self.note_queries(item)),
+            Value::Object(members) => members.values().for_each(|member| self.note_queries(member)),
             _ => {}
         }
     }

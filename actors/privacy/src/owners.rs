@@ -118,7 +118,7 @@ impl Owners {
             let meant = meant::by_party(keys, raw, party);
             for (member, mut ownership) in party.ownerships() {
                 // A chunk of a stream may have only a part of a record.
-                if member.finding.is_of_one_person && !look_up.is_streamed {
+                if member.finding.is_of_one_person && !look_up.is_streamed && !look_up.joins_people {
                     ownership.certain = ownership.owners.len();
                 }
                 if ownership.certain > 0 && is_name(&member.finding.data_type.name) {
@@ -329,6 +329,10 @@ impl<'a> Party<'a> {
         let people = self.sides.iter().filter(|side| side.shows_person()).count();
         let addressees = self.sides.iter().filter(|side| side.has_address()).count();
         let named = self.sides.iter().filter(|side| !names_of(&side.members).is_empty()).count();
+        // In `recipient_name, email`, nothing shows that the address is a second person's.
+        let may_be_one = named == 1
+            && addressees <= 1
+            && matches!(&self.sides[..], [one, other] if one.is_bare() || other.is_bare());
         for side in &self.sides {
             // A `Name` beside a sender's and a recipient's address may be either's.
             let is_unqualified =
@@ -346,7 +350,8 @@ impl<'a> Party<'a> {
                     ownership.add_eraser(subject);
                 }
                 let has_role = matches!(member.finding.qualifier, Qualifier::Role(_));
-                ownership.is_unassigned |= is_left_over && !has_role && !ownership.erasers.is_empty();
+                ownership.is_unassigned |=
+                    (may_be_one || (is_left_over && !has_role)) && !ownership.erasers.is_empty();
                 all.push((*member, ownership));
             }
         }
@@ -368,6 +373,13 @@ impl<'a> Party<'a> {
         let stands_alone = is_listed && self.is_one_list;
         ownership.is_unassigned = !stands_alone && !ownership.erasers.is_empty();
         ownership
+    }
+
+    /// Returns whether it has neither a name nor a key that says whose it is.
+    fn is_bare(&self) -> bool {
+        self.members.iter().all(|member| {
+            member.finding.qualifier == Qualifier::None && !is_name(&member.finding.data_type.name)
+        })
     }
 
     fn has_address(&self) -> bool {

@@ -47,6 +47,8 @@ pub struct Finding {
     pub is_of_one_person: bool,
     /// Whether its key says that it is a surname.
     pub is_surname: bool,
+    /// Whether its key says that it is a further e-mail address of the same person, as `recovery_email` does.
+    pub is_further_address: bool,
     /// What its key says about which of the record's people it belongs to.
     pub qualifier: Qualifier,
     /// In a session, the name of its column in delimited text, for [`Remembered`](crate::Remembered).

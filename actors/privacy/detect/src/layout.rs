@@ -5,6 +5,8 @@ use std::ops::Range;
 use aesp_data_types::rule::is_among;
 use ahash::{AHashMap, AHashSet};
 
+use aesp_values::key_words::next_word;
+
 use crate::{Finding, hunks, one_person::Field};
 
 /// So many ids of a row are compared, so that time stays linear.
@@ -32,6 +34,27 @@ pub(crate) fn is_surname_key(name: &str) -> bool {
     SURNAME_KEYS.iter().any(|key| key.bytes().next() == first && letters.clone().eq(key.bytes()))
 }
 
+/// Returns whether a key is like `recovery_email` or `email2`.
+pub(crate) fn is_further_address_key(name: &str) -> bool {
+    #[rustfmt::skip]
+    const FURTHER: [&str; 15] = [
+        "secondary", "second", "alt", "alternate", "alternative", "backup", "recovery", "old", "new", "previous", "unconfirmed", "pending",
+        "personal", "private", "work",
+    ];
+    let words = std::iter::successors(next_word(name), |(_, rest)| next_word(rest)).map(|(word, _)| word);
+    let is_further = |word: &str| is_among(&FURTHER, word);
+    let is_of_address = |word: &str| is_among(&["e", "mail", "email", "address"], word);
+    words.clone().all(|word| is_further(word) || is_of_address(word))
+        && (words.clone().any(is_further) || name.ends_with(['2', '3']))
+}
+
+/// Returns the findings that begin first within a span.
+fn first_in<'f>(findings: &'f mut [Finding], span: &Range<usize>) -> impl Iterator<Item = &'f mut Finding> {
+    let first = findings.partition_point(|finding| finding.span.start < span.start);
+    let start = findings.get(first).map(|finding| finding.span.start).filter(|start| span.contains(start));
+    findings[first..].iter_mut().take_while(move |finding| Some(finding.span.start) == start)
+}
+
 /// What may say whose some bytes of the input are: their row's id, or their column's number.
 pub(crate) struct Mark {
     pub(crate) span: Range<usize>,
@@ -53,6 +76,7 @@ pub(crate) struct Layout {
     /// The values whose records haven't turned out to be columns.
     pub(crate) cells: Vec<Mark>,
     pub(crate) surnames: Vec<Range<usize>>,
+    pub(crate) further_addresses: Vec<Range<usize>>,
     /// The hunks of diffs, and what stands between them.
     pub(crate) passages: Vec<Range<usize>>,
     marks: Vec<Mark>,
@@ -84,16 +108,13 @@ impl Layout {
         rows.map(|mark| Field::with_id(mark.id.value, mark.span.clone()))
     }
 
-    /// Marks the surnames, and splits each record that has several ids, columns or passages.
+    /// Marks the surnames and further addresses, and splits each record that has several ids, columns or passages.
     pub(crate) fn assign(mut self, findings: &mut [Finding]) {
         for span in &self.surnames {
-            let first = findings.partition_point(|finding| finding.span.start < span.start);
-            let start = findings.get(first).map(|finding| finding.span.start);
-            for finding in
-                findings[first..].iter_mut().take_while(|finding| Some(finding.span.start) == start)
-            {
-                finding.is_surname |= span.contains(&finding.span.start);
-            }
+            first_in(findings, span).for_each(|finding| finding.is_surname = true);
+        }
+        for span in &self.further_addresses {
+            first_in(findings, span).for_each(|finding| finding.is_further_address = true);
         }
         if !self.marks.is_empty() {
             self.marks.sort_by_key(|mark| mark.span.start);

@@ -68,6 +68,7 @@ pub use qualifier::Qualifier;
 pub use remembered::Remembered;
 pub use slots::{Slots, names_third_party};
 pub use splice::splice;
+pub use staff::names_people;
 pub use stream::{Scanned, StreamScanner};
 pub use texts::texts;
 pub use value_spelling::{exact_value, is_spelling, plain_spelling};

@@ -417,6 +417,7 @@ impl Visitor for Locate<'_> {
                 shared_record: None,
                 is_third_party: false,
                 is_surname: false,
+                is_further_address: false,
                 is_of_one_person: false,
                 qualifier: Qualifier::None,
                 column: self.detector.remembered.as_ref().and_then(|_| columns.name(leaf.text, &hit)),

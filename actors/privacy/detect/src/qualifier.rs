@@ -32,6 +32,9 @@ const ROLES: [&[&str]; 16] = [
 ];
 const SHIPPING: usize = 1;
 const BUYER: usize = 2;
+const PREPOSITIONS: [&str; 2] = ["to", "from"];
+/// A key with more words is a phrase.
+const MAX_WORDS: usize = 3;
 
 /// The number of a word is its role's, counted from 1.
 static ROLE_TRIE: LazyLock<Trie> = LazyLock::new(|| {
@@ -44,10 +47,11 @@ static ROLE_TRIE: LazyLock<Trie> = LazyLock::new(|| {
 
 /// First words that tell one person's values apart.
 #[rustfmt::skip]
-const OWN: [&str; 42] = [
+const OWN: [&str; 44] = [
     "first", "last", "middle", "full", "given", "family", "maiden", "birth", "display", "legal", "preferred", "nick", "home", "work", "office",
     "business", "personal", "private", "mobile", "cell", "fax", "phone", "telephone", "email", "mail", "e", "day", "evening", "primary",
     "secondary", "alt", "alternate", "alternative", "other", "backup", "recovery", "old", "new", "previous", "current", "name", "date",
+    "unconfirmed", "pending",
 ];
 
 /// What a value's key says about whose it is.
@@ -87,7 +91,11 @@ impl Qualifier {
         }
         let Some((first, after_first)) = next_word(name) else { return Self::None };
         let words = std::iter::successors(Some((first, after_first)), |(_, rest)| next_word(rest));
-        let role = words.filter_map(|(word, _)| role_of(word)).min();
+        let words = words.map(|(word, _)| word);
+        // In a form's question these are prepositions: `Best number to reach you`.
+        let is_question = words.clone().nth(MAX_WORDS).is_some() && !is_among(&PREPOSITIONS, first);
+        let role =
+            words.filter(|word| !(is_question && is_among(&PREPOSITIONS, word))).filter_map(role_of).min();
         match role {
             Some(SHIPPING) => Self::Shipping,
             Some(number) => Self::Role(number),
@@ -152,7 +160,7 @@ mod tests {
             assert_eq!(of(name), Qualifier::Role(0), "{name}");
         }
         assert_eq!(of("shipToName"), Qualifier::Shipping);
-        for name in ["email", "first_name", "workPhone", "total", "address1", ""] {
+        for name in ["email", "first_name", "workPhone", "total", "address1", "", "Phone (ok to text)"] {
             assert_eq!(of(name), Qualifier::None, "{name}");
         }
         assert_eq!(of("guest_email"), of("GuestEmail"));

@@ -2,11 +2,14 @@
 
 use std::sync::LazyLock;
 
-use aesp_data_types::rule::{is_among, list};
+use aesp_data_types::{
+    keys::Role,
+    rule::{is_among, list},
+};
 use aesp_values::mailbox::Mailbox;
 use ahash::AHashMap;
 
-use crate::{Finding, Qualifier, REPEATED, qualifier::hash};
+use crate::{Detector, Finding, Qualifier, REPEATED, qualifier::hash};
 
 /// These words also begin keys of a person's own, such as `driver_license`. So they aren't among the keys of third parties.
 const WORDS: &str = "therapist|physio|physiotherapist|counsellor|counselor|psychologist|dentist|surgeon|clinician|practitioner|gp|midwife|\
@@ -27,6 +30,14 @@ static STAFF: LazyLock<Vec<Qualifier>> =
 /// Returns whether a key of one word names such a person, or another who goes with a record's own.
 pub(crate) fn is_word(key: &str) -> bool {
     STAFF.contains(&Qualifier::Prefix { word: hash(key), rest: 0 }) || is_among(&COMPANIONS, key)
+}
+
+/// Returns whether a name is that of a table of people: `customers`, `Employee`, `staff`.
+#[must_use]
+pub fn names_people(table: &str) -> bool {
+    let detector = Detector::builtin();
+    let singular = table.strip_suffix(['s', 'S']).unwrap_or(table);
+    detector.rules.builtin.keys.read(singular.as_bytes()).role == Role::Person || is_word(singular)
 }
 
 fn first_word(qualifier: Qualifier) -> Qualifier {

@@ -1,6 +1,6 @@
 //! Reads the condition around an identifier: `email = …` asks for that person, and `manager_email = …` or `email <> …` for others.
 
-use aesp_detect::{Finding, names_third_party};
+use aesp_detect::{Finding, names_people, names_third_party};
 
 /// How much text is read on each side of an identifier.
 const WINDOW_BYTES: usize = 2_048;
@@ -54,6 +54,16 @@ fn is_plain_query(before: &str, after: &str) -> bool {
         || conditions.iter().any(|word| is_one_of(word, &["select"]));
     let follows_role = is_joined && conditions.iter().any(|word| is_of_another(word));
     !(is_negated || is_widened || follows_role || differs_from_subquery(before))
+}
+
+/// Returns whether a query joins two tables of people, so that a row may have the columns of two persons.
+pub(super) fn joins_people(query: &str) -> bool {
+    let words = words(query);
+    let is_of_people = |pair: &[&str], keyword: &str| {
+        is_one_of(pair[0], &[keyword]) && names_people(pair[1].rsplit('.').next().unwrap_or_default())
+    };
+    let count = |keyword: &str| words.windows(2).filter(|pair| is_of_people(pair, keyword)).count();
+    count("join") + count("from").min(1) > 1
 }
 
 /// Returns whether a query has a condition such as `id <> (SELECT …`.

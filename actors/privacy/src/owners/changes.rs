@@ -1,10 +1,10 @@
-//! Links the two addresses of a change: `email changed from … to …`. Pure.
+//! Links one person's addresses in a record without her name: `email changed from … to …`, or `email` and `recovery_email`. Pure.
 
 use std::collections::HashMap;
 
 use aesp_detect::Finding;
 
-use super::{FindingKey, Ownership, Party, Shape, asked::add_doubtful};
+use super::{FindingKey, MAX_OF_ONE, Member, Ownership, Party, Shape, asked::add_doubtful, is_address};
 
 /// What stands before the old address, and between it and the new one, in lower case.
 const PHRASES: [(&str, &str); 6] = [
@@ -18,14 +18,23 @@ const PHRASES: [(&str, &str); 6] = [
 
 /// Makes each of them doubtfully the other's. A mail's sender and recipient, who stand together likewise, are two people.
 pub(super) fn link(values: &mut HashMap<FindingKey, Ownership>, raw: &[u8], parties: &[Party<'_>]) {
-    let with_addresses = parties.iter().filter(|party| party.shape == Shape::Addresses);
-    for pair in with_addresses.flat_map(|party| party.members.windows(2)) {
-        if !is_change(raw, pair[0].finding, pair[1].finding) {
-            continue;
+    for party in parties.iter().filter(|party| party.shape == Shape::Addresses) {
+        for pair in party.members.windows(2).filter(|pair| is_change(raw, pair[0].finding, pair[1].finding)) {
+            link_two(values, pair[0], pair[1]);
         }
-        for (own, other) in [(pair[0], pair[1]), (pair[1], pair[0])] {
-            add_doubtful(values.entry(FindingKey::of(own.finding)).or_default(), other.identifier.as_slice());
+        let addresses = Vec::from_iter(party.members.iter().filter(|member| is_address(member.finding)));
+        let others = addresses.iter().filter(|member| !member.finding.is_further_address).count();
+        if others <= 1 && addresses.len() <= MAX_OF_ONE {
+            for (index, one) in addresses.iter().enumerate() {
+                addresses[..index].iter().for_each(|other| link_two(values, **one, **other));
+            }
         }
+    }
+}
+
+fn link_two(values: &mut HashMap<FindingKey, Ownership>, one: Member<'_>, another: Member<'_>) {
+    for (own, other) in [(one, another), (another, one)] {
+        add_doubtful(values.entry(FindingKey::of(own.finding)).or_default(), other.identifier.as_slice());
     }
 }
 

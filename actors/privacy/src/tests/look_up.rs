@@ -161,3 +161,25 @@ async fn her_street_is_erased_with_her_though_the_answer_has_her_representatives
     assert!(!fixture.reverses(SESSION, &answer.tokens[0]["Address"]).await);
     assert!(fixture.reverses(SESSION, &answer.tokens[0]["RepEmail"]).await);
 }
+
+#[tokio::test]
+async fn a_row_that_joins_two_tables_of_people_is_reviewed() {
+    for (tables, is_certain) in [
+        ("Customer c JOIN Employee e ON e.id = c.rep_id", false),
+        ("orders o join public.users u on u.id = o.user_id left join staff s on s.id = o.packer", false),
+        ("customers c JOIN orders o ON o.customer_id = c.id", true),
+    ] {
+        let fixture = Fixture::new().await;
+        let mut data = fixture.call(SESSION).await;
+        let arguments = json!({ "query": format!("SELECT * FROM {tables}") }).to_string();
+        data.note_look_up(arguments.as_bytes(), &[], &Default::default());
+        masked(&mut data, &json!([{ "email": ADA, "dob": "1947-09-19" }]), None, Action::Tokenize);
+        fixture.keep(&mut data).await;
+
+        let ada = fixture.subject(ADA).await;
+        let found =
+            fixture.store.run(move |tx| Box::pin(tokens_of(tx, TENANT, SESSION, ada, None))).await.unwrap();
+        let part = if is_certain { found.certain } else { found.doubtful };
+        assert!(part.iter().any(|one| one.value == "1947-09-19"), "{tables}");
+    }
+}

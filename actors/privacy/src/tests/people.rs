@@ -714,3 +714,33 @@ async fn a_name_that_a_list_passed_on_goes_with_the_address_for_replies() {
         assert_eq!(exported(&fixture, ADA).await.contains(&"Ada Byron".to_owned()), is_hers, "{text}");
     }
 }
+
+#[tokio::test]
+async fn a_row_with_one_name_is_exported_whatever_its_headings_say() {
+    for headings in [
+        "Name,Phone,Email to send the receipt to",
+        "Name,Best number to reach you,Email",
+        "Name,Phone (ok to text),Email",
+        "Recipient Name,Recipient Phone,Email",
+        "payee_name,phone,payee_email",
+    ] {
+        let fixture = Fixture::new().await;
+        let text = format!("{headings}\nAda Byron,+44 20 7946 0958,{ADA}\n");
+        fixture.tokenized(SESSION, &json!({ "text": text })).await;
+        assert_eq!(exported(&fixture, ADA).await.len(), 3, "{headings}");
+    }
+}
+
+#[tokio::test]
+async fn her_further_address_is_hers_also_in_a_row_without_her_name() {
+    for (key, is_hers) in
+        [("recovery_email", true), ("email2", true), ("unconfirmed_email", true), ("invited_email", false)]
+    {
+        let fixture = Fixture::new().await;
+        let tokens =
+            fixture.tokenized(SESSION, &json!([{ "id": 1, "email": ADA, key: "ab@work.example" }])).await;
+        assert_eq!(exported(&fixture, ADA).await.contains(&"ab@work.example".to_owned()), is_hers, "{key}");
+        fixture.erase(ADA).await.unwrap();
+        assert_eq!(fixture.reverses(SESSION, &tokens[0][key]).await, !is_hers, "{key}");
+    }
+}

@@ -14,7 +14,12 @@ use aesp_values::plausible;
 use ahash::RandomState;
 
 use super::{attributes, maps::Map, ordinary::Ordinary};
-use crate::{Detector, layout::is_surname_key, one_person::Path, qualifier::Qualifier};
+use crate::{
+    Detector,
+    layout::{is_further_address_key, is_surname_key},
+    one_person::Path,
+    qualifier::Qualifier,
+};
 
 /// A name of letters alone that is shorter holds no built-in type.
 const PLAIN_NAME_BYTES: usize = 32;
@@ -143,6 +148,7 @@ pub(super) struct Name<'d> {
 pub(super) struct Owner {
     pub(super) qualifier: Qualifier,
     pub(super) is_surname: bool,
+    pub(super) is_further_address: bool,
     /// Only for a name that is kept. The others are mostly ids and dates, which need none.
     pub(super) path: Option<Path>,
 }
@@ -150,9 +156,19 @@ pub(super) struct Owner {
 impl Owner {
     pub(super) fn of(text: &str) -> Self {
         if is_unnamed(text) {
-            return Self { qualifier: Qualifier::None, is_surname: false, path: None };
+            return Self {
+                qualifier: Qualifier::None,
+                is_surname: false,
+                is_further_address: false,
+                path: None,
+            };
         }
-        let read = || Self { qualifier: Qualifier::of(text), is_surname: is_surname_key(text), path: None };
+        let read = || Self {
+            qualifier: Qualifier::of(text),
+            is_surname: is_surname_key(text),
+            is_further_address: is_further_address_key(text),
+            path: None,
+        };
         let Some(spelling) = Spelling::of(text.as_bytes()) else { return read() };
         KEPT.with_borrow_mut(|kept| match kept.position(spelling) {
             Some(at) => {

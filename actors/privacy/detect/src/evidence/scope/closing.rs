@@ -206,6 +206,9 @@ impl<'d> Evidence<'d> {
         if owner.is_surname {
             self.layout.surnames.push(span.clone());
         }
+        if owner.is_further_address {
+            self.layout.further_addresses.push(span.clone());
+        }
         if member.shape != Shape::Record && !scope.key.names_third_party() {
             outer.outline.note_finding(name, scope.key);
         }
