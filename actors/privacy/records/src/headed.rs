@@ -30,7 +30,7 @@ struct Answer<'t> {
 
 /// Adds each as a record of its own.
 pub(crate) fn read<'t>(input: Input<'t, '_>, records: &mut Records<'t>) {
-    let text = input.text;
+    let text = &input.text[input.start..];
     // Most strings of JSON have one line and no markup.
     if memchr::memchr2(b'\n', b'<', text.as_bytes()).is_none() {
         return;
@@ -53,7 +53,7 @@ fn in_lines<'t>(input: Input<'t, '_>) -> Vec<Answer<'t>> {
     let text = input.text;
     let mut answers = Vec::new();
     let mut start = input.start;
-    for end in memchr::memchr_iter(b'\n', text.as_bytes()) {
+    for end in memchr::memchr_iter(b'\n', &text.as_bytes()[input.start..]).map(|end| input.start + end) {
         let line = &text[std::mem::replace(&mut start, end + 1)..end];
         let below = &text[end + 1..];
         answers.extend(listed_secrets(input, line, end + 1));
@@ -115,12 +115,13 @@ fn value_below<'t>(label: &str, below: &'t str) -> Option<&'t str> {
 }
 
 fn in_html<'t>(input: Input<'t, '_>) -> impl Iterator<Item = Answer<'t>> {
-    HTML_ANSWER.captures_iter(input.text).filter_map(move |found| {
+    HTML_ANSWER.captures_iter(&input.text[input.start..]).filter_map(move |found| {
         let label = found.get(1)?.as_str().trim();
         let value = found.get(2)?;
         let is_whole = &found[3] == "</p>" || is_address(label);
         let is_answer = is_whole && is_value(value.as_str()) && input.vocabulary.knows(label);
-        is_answer.then(|| Answer { label, span: value.range(), escapes: Escapes::References })
+        let span = input.start + value.start()..input.start + value.end();
+        is_answer.then_some(Answer { label, span, escapes: Escapes::References })
     })
 }
 

@@ -43,20 +43,25 @@ pub fn read<'t>(text: &'t str, vocabulary: &dyn Vocabulary) -> Records<'t> {
     let input = Input { text, start: 0, vocabulary };
     let mut at = 0;
     for title in files::titles(input) {
-        read_text(input.part(at..title.start), None, 0, &mut records);
+        read_file(input.part(at..title.start), &mut records);
         at = title.end;
         read_text(input.part(title), None, 0, &mut records);
     }
-    read_text(Input { start: at, ..input }, None, 0, &mut records);
+    read_file(Input { start: at, ..input }, &mut records);
     escaped_json::read(text, &mut records);
     escaped::read(text, &mut records);
     blame::authors(input, &mut records);
     statement_logs::read(input, &mut records);
-    read_answers(input, &mut records);
     snapshot::read(input, &mut records);
     word_diff::read(input, &mut records);
     records.include_titles(text);
     records
+}
+
+#[inline]
+fn read_file<'t>(input: Input<'t, '_>, records: &mut Records<'t>) {
+    read_text(input, None, 0, records);
+    read_answers(input, records);
 }
 
 /// Reads the values below labels that stand on their own. A code fence may lie between them, so the text isn't split into sections.

@@ -14,7 +14,8 @@ use crate::{
 const PERSONS_ROLES: &str = "policyholder|accountholder|leaseholder|keyholder|homeowner|child|landlord|donor|dependent|dependant|witness|\
     claimant|volunteer|pupil|carer|caregiver|nominee|heir|referee|signatory|cosigner|occupant|interviewer|interviewee|instructor|tutor|coach|\
     mentor|therapist|dentist|surgeon|attorney|lawyer|solicitor|technician|speaker|athlete|bride|groom|husband|wife|sibling|relative|victim|\
-    voter|taxpayer|son|daughter|brother|sister|grandparent|grandmother|grandfather|nanny|childminder|midwife|housemate|roommate|lodger";
+    voter|taxpayer|son|daughter|brother|sister|grandparent|grandmother|grandfather|nanny|childminder|midwife|housemate|roommate|lodger|\
+    mitglied|teilnehmer|mieter|spender|adhérent|socio";
 /// The parties of contracts and cases, which may be firms.
 const PARTIES: &str =
     "shareholder|tenant|subtenant|renter|plaintiff|defendant|trustee|lessee|lessor|occupier|executor";

@@ -74,3 +74,10 @@ fn a_number_beside_a_street_does_not_end_the_address() {
         "Bill to:\n«PERSON Ann Trewin»\n«LOCATION 12 Fore Street», Tel: «PHONE_NUMBER 01872 555012»\n«LOCATION Truro TR1 2AB»\n",
     ]);
 }
+
+#[test]
+fn a_form_keeps_its_answers_beside_a_file_of_source_code() {
+    let code = "import os\n\ndef f(x):\n    return os.getcwd()\n";
+    let form = "### Last name\n\n«PERSON Smith»\n\n### Date of birth\n\n«DATE_OF_BIRTH 1970-01-05»\n";
+    check_texts(&[&format!("/srv/a.py:\n{code}\n---\n/srv/form.md:\n{form}\n---\n/srv/b.py:\n{code}")]);
+}

@@ -194,3 +194,8 @@ fn korean_and_japanese_names_count_under_a_role() {
         "担当者,id\n山田商店,1\n",
     ]);
 }
+
+#[test]
+fn a_member_of_a_club_needs_no_common_given_name() {
+    check_texts(&["Mitglied,Email\n«PERSON Petronella Wickstead»,«EMAIL_ADDRESS a@x.org»\n"]);
+}
