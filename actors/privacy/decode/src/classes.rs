@@ -29,7 +29,7 @@ impl Classes {
     pub const DELIMITER: Self = Self(1 << 5);
     const BRACE: Self = Self(1 << 6);
     /// Any other byte but a small letter or `_`.
-    const OTHER: Self = Self(1 << 7);
+    pub const OTHER: Self = Self(1 << 7);
 
     const fn of_byte(byte: u8) -> Self {
         match byte {

@@ -21,6 +21,14 @@ const MAX_STRING_BYTES: usize = 1_024;
 pub(in crate::evidence) fn may_be_row(line: &str, classes: Classes) -> bool {
     classes.has(Classes::CAPITAL)
         && classes.has(Classes::DIGIT)
+        && classes.has(Classes::OTHER)
+        && !line.starts_with("https:")
+        && has_cells(line)
+}
+
+#[inline(never)]
+fn has_cells(line: &str) -> bool {
+    line.len() >= "Al,Wu,1979-11-21".len()
         && memchr::memchr3_iter(b',', b';', b'|', line.as_bytes()).nth(1).is_some()
         && line.contains("19")
 }
