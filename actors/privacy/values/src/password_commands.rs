@@ -330,6 +330,8 @@ fn sources<'t>(text: &'t str, before: Word<'t>, name: &str) -> Vec<Command<'t>> 
     let mut end = pipe;
     for (space, _) in piped.rmatch_indices(' ') {
         let start = run_start(piped.as_bytes(), space, COMMAND_BYTES, is_in_name);
+        // A diff's mark is no part of the name.
+        let start = start + usize::from(piped[start..space].starts_with('-'));
         if !matches!(&piped[start..space], "echo" | "printf" | "yes" | "cat") {
             continue;
         }

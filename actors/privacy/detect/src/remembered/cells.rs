@@ -4,6 +4,7 @@
 
 use std::{ops::Range, sync::Arc};
 
+use aesp_decode::words::without_zero_fraction;
 use aesp_records::{HeadlessTable, table_around};
 use aesp_scan::{Basis, Hit, rule_names};
 use aesp_values::{
@@ -255,7 +256,7 @@ impl Remembered {
         rows: &[Vec<Range<usize>>],
         found: &mut Vec<Hit<'d>>,
     ) {
-        let type_of = |cell: &Range<usize>| self.type_of_cell(detector, &text[cell.clone()]);
+        let type_of = |cell: &Range<usize>| self.type_of_cell(detector, &text[bare_number(text, cell)]);
         let types: Vec<Vec<_>> = rows.iter().map(|row| row.iter().map(type_of).collect()).collect();
         let is_value = |cell: &str| plausible::present(cell) && !is_masked(cell);
         for column in 0..rows[0].len() {
@@ -268,10 +269,18 @@ impl Remembered {
             for row in filled {
                 let cell = &rows[row][column];
                 let data_type = types[row][column].unwrap_or(known[0]);
-                found.push(cell_hit(cell.clone(), data_type));
+                found.push(cell_hit(bare_number(text, cell), data_type));
             }
         }
     }
+}
+
+/// Returns a cell without what programs add to a number: a spreadsheet's mark for text, or the `.0` of a float.
+fn bare_number(text: &str, cell: &Range<usize>) -> Range<usize> {
+    let value = &text[cell.clone()];
+    let unmarked = value.strip_prefix('\'').filter(|rest| plausible::is_digits(rest)).unwrap_or(value);
+    let start = cell.end - unmarked.len();
+    start..start + without_zero_fraction(unmarked).len()
 }
 
 /// Returns a hit that isn't sought elsewhere.

@@ -33,7 +33,10 @@ pub(super) fn of(hidden: Hidden<'_>) -> Vec<String> {
         PERSON => add_names(value, &mut spellings),
         "LOCATION" => {
             add_addresses(value, &mut spellings);
-            spellings.extend(postal::final_postcode(value).map(str::to_owned));
+            if let Some(postcode) = postal::final_postcode(value) {
+                spellings.push(postcode.to_owned());
+                spellings.extend(postal::other_postcode(postcode));
+            }
         }
         "PHONE_NUMBER" => add_phones(value, &mut spellings),
         DATE_OF_BIRTH => spellings.extend(Date::within(value).and_then(|date| date.padded(value))),

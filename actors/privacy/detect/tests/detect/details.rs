@@ -1205,3 +1205,18 @@ fn a_street_of_any_name_is_found_with_its_number_written_otherwise() {
         assert_eq!(later(text), "an [LOCATION] heute");
     }
 }
+
+#[test]
+fn the_postcode_of_a_hidden_address_is_found_without_its_space() {
+    let later = after("last_name,address\nHeyde,\"4 Mill Lane, Leeds LS6 1AB\"\n");
+    assert_eq!(later("route LS61AB today"), "route [LOCATION] today");
+}
+
+#[test]
+fn a_postcode_that_a_program_decorated_stays_hidden_in_its_row() {
+    for (cell, expected) in [("'01970", "'[LOCATION]"), ("33602.0", "[LOCATION].0")] {
+        let row = format!("2,Yusra Zelenka,y@z.org,{cell}\n");
+        let later = after(&format!("id,customer_name,email,zip\n{row}"));
+        assert_eq!(later(&row), format!("2,[PERSON],[EMAIL_ADDRESS],{expected}\n"));
+    }
+}

@@ -44,3 +44,10 @@ fn the_commonest_keys_of_further_european_languages_are_known() {
         "Vardas;Pavardė;Gimimo data\n«PERSON Rūta»;«PERSON Kazlauskienė»;«DATE_OF_BIRTH 1981-03-14»\n",
     ]);
 }
+
+#[test]
+fn a_password_is_found_in_a_line_that_a_diff_removes() {
+    check_texts(&[
+        "@@ -1 +1 @@\n-echo \"«PASSWORD Plum9tree»\" | docker login -u ci --password-stdin\n+echo \"$PW\" | docker login -u ci --password-stdin\n",
+    ]);
+}
