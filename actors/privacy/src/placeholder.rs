@@ -21,9 +21,9 @@ const TAIL_BYTES: usize = 4;
 /// A mask of stars alone has four to eight, and Markdown's emphasis may add six.
 const STARS_ALONE: std::ops::RangeInclusive<usize> = 4..=14;
 
-/// A token or a hash, also with its brackets escaped or dropped.
+/// A token or a hash, also with its brackets escaped or dropped, or miscopied with up to two digits more or less.
 static KEYED: LazyLock<Regex> =
-    LazyLock::new(|| pattern(r"(?<name>[A-Z][A-Z0-9_]*)(?<separator>[_:])[0-9a-f]{16}(?-u:\b)"));
+    LazyLock::new(|| pattern(r"(?<name>[A-Z][A-Z0-9_]*)(?<separator>[_:])[0-9a-f]{14,18}(?-u:\b)"));
 static REDACTED: LazyLock<Regex> = LazyLock::new(|| pattern(r"\[(?<name>[A-Z][A-Z0-9_]*)\]"));
 static MARKDOWN_ESCAPE: LazyLock<Regex> = LazyLock::new(|| pattern(r"\\+([_*\[\]])"));
 static TOKEN_IN_ANY_CASE: LazyLock<Regex> =

@@ -546,3 +546,21 @@ async fn a_dollar_sign_of_an_env_file_is_not_written_where_a_script_would_read_i
         assert_eq!(write("/a/.env", &file.trim().replace("Fe$rn2027x", "§")).await.unwrap()["content"], file);
     }
 }
+
+#[tokio::test]
+async fn a_string_in_the_handler_of_an_event_takes_no_quote() {
+    let fixture = Fixture::new().await;
+    let seen = fixture.read("last_name,plan\nO'Doherty,gold\n", Action::Tokenize).await;
+    let write = async |attribute: &str| {
+        let content = format!("<html>\n<a {}>x</a>\n</html>\n", attribute.replace('§', first_token(&seen)));
+        fixture.restored(SESSION, json!({ "content": content }).to_string().as_bytes()).await
+    };
+    assert!(write("onclick=\"greet('§')\"").await.is_err());
+    assert!(write("title=\"for '§'\"").await.is_ok());
+}
+
+#[tokio::test]
+async fn a_token_that_lost_a_digit_is_still_a_placeholder() {
+    let fixture = Fixture::new().await;
+    assert!(fixture.placeholder_in("<PERSON_a39268c9edf4ac5>").await.is_some());
+}

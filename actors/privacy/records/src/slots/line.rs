@@ -83,6 +83,15 @@ fn has_tags(line: &str) -> bool {
     line.starts_with('<') && line.ends_with('>') && (line.contains("</") || line.contains("=\""))
 }
 
+/// Returns whether a text ends in a string of an event's handler: `onclick="greet('`. A browser decodes references before it reads that.
+fn is_in_script_of_attribute(before: &str) -> bool {
+    before.rsplit_once("=\"").is_some_and(|(tag, script)| {
+        let name = tag.rsplit(char::is_whitespace).next().unwrap_or_default();
+        let is_handler = ["on", "@", "v-on:", "x-on:"].iter().any(|prefix| name.starts_with(prefix));
+        is_handler && !script.contains('"') && script.matches('\'').count() % 2 == 1
+    })
+}
+
 fn in_markup(text: &str, at: usize, is_document: bool) -> Option<Slot> {
     let before = &text[text.ceil_char_boundary(at.saturating_sub(TAG_BYTES))..at];
     let is_open = |opener: &str, closer: &str| {
@@ -95,7 +104,7 @@ fn in_markup(text: &str, at: usize, is_document: bool) -> Option<Slot> {
         return None;
     }
     if is_open("<", ">") {
-        Some(Slot::Attribute)
+        Some(if is_in_script_of_attribute(before) { Slot::Nested } else { Slot::Attribute })
     } else {
         (is_document || before.contains('>')).then_some(Slot::Element)
     }
