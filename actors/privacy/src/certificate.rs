@@ -91,6 +91,10 @@ const CAPTURED_CONTENT: (&str, &str) = (
     "the tenant captures content, and that of calls without the subject's identifier may name the subject in words that weren't found, \
      as after a result that wasn't masked",
 );
+const NO_SESSION: (&str, &str) = (
+    "no_session",
+    "all tokens and outcomes, because no stored session had this identifier; tools may know the subject by another",
+);
 const EARLIER_ERASURE: (&str, &str) = (
     "earlier_erasure",
     "what an earlier certificate counted as still reversible, and tokens that later calls linked to another of the subject's identifiers; \
@@ -151,6 +155,7 @@ pub async fn certificate(
         erased.has_other_spelling.then_some(OTHER_SPELLING),
         (erased.captures_content && erased.has_data && !erased.is_account).then_some(CAPTURED_CONTENT),
         (destroyed.len() > keys).then_some(EARLIER_ERASURE),
+        (erased.has_data && erased.linked.is_in_no_session && !erased.is_account).then_some(NO_SESSION),
     ];
     for (name, what) in REMAINS.into_iter().chain(further.into_iter().flatten()) {
         remains.insert(name.to_owned(), what.into());

@@ -54,6 +54,16 @@ pub struct Linked {
     pub still_reversible: Vec<Reversible>,
     /// The sessions of those that stay because they are [unlinked](Reason::Unlinked).
     pub unlinked_sessions: Vec<SessionId>,
+    /// Whether no stored session had the subject's identifier.
+    pub is_in_no_session: bool,
+}
+
+impl Linked {
+    /// Returns whether the erasure removed and counted nothing.
+    #[must_use]
+    pub fn is_empty(&self) -> bool {
+        *self == Self { is_in_no_session: self.is_in_no_session, ..Self::default() }
+    }
 }
 
 impl Erasure {
@@ -139,6 +149,7 @@ impl Erasure {
         let sessions = sessions_with(store, tenant, subject, &values).await?;
         let held_people = self.held_people_in(store, &keys, &sessions).await?;
         let mut copies = Copies::new(&keys, &self.holds, &held_people, &values);
+        let is_in_no_session = sessions.is_empty();
         let mut token_copies = 0;
         let mut kept = KeptForHolds::default();
         for session in sessions {
@@ -160,8 +171,13 @@ impl Erasure {
         let unlinked = survey.finish();
         let mut still_reversible = copies.into_reversible();
         still_reversible.extend(unlinked.values);
-        let linked =
-            Linked { capture_keys: 0, token_copies, still_reversible, unlinked_sessions: unlinked.sessions };
+        let linked = Linked {
+            capture_keys: 0,
+            token_copies,
+            still_reversible,
+            unlinked_sessions: unlinked.sessions,
+            is_in_no_session,
+        };
         Ok((linked, kept))
     }
 

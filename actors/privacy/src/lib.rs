@@ -81,4 +81,4 @@ pub use schema::{relax_parameters, relax_result};
 pub use sealed::open;
 pub use subject::{has_data, next_session, pseudonym};
 pub use tokens::{Restored, SubjectTokens, tokens_of};
-pub use warnings::{erasure_warnings, export_warnings, identifier_warning};
+pub use warnings::{erasure_warnings, export_warnings, identifier_warning, is_amid_text};

@@ -172,7 +172,7 @@ async fn has_session(store: &Store, tenant: TenantId, subject: PrincipalId) -> R
 }
 
 /// Returns whether a text is a mailbox with a name, a link, a list or a mask, and so no identifier as it stands.
-fn has_other_text(named: &str) -> bool {
+pub(crate) fn has_other_text(named: &str) -> bool {
     let is_separator = |sign: char| sign.is_whitespace() || ",;:()".contains(sign);
     named.contains(['<', '>', '[', '"', '*'])
         || named.starts_with('\'')
@@ -182,7 +182,7 @@ fn has_other_text(named: &str) -> bool {
 }
 
 /// Returns whether a text is like `[PHONE_NUMBER:89b2a2363a8f9e3d]` or `tel:+442079460958`.
-fn is_mask_or_link(named: &str) -> bool {
+pub(crate) fn is_mask_or_link(named: &str) -> bool {
     let inside = named.strip_prefix('[').and_then(|rest| rest.strip_suffix(']')).unwrap_or_default();
     let data_type = inside.split(':').next().unwrap_or_default();
     Detector::builtin().data_type(data_type).is_some()

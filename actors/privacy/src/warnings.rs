@@ -8,6 +8,7 @@ use serde_json::Value;
 
 use crate::{
     erasure::{EXPIRY, OMITTED, UNDER_OTHER_IDENTIFIERS},
+    naming::{has_other_text, is_mask_or_link, token_in},
     people::{has_different_names, is_name},
     phone::other_spelling,
 };
@@ -17,6 +18,9 @@ const NOTHING: &str = "The Host held nothing under this identifier. Check its sp
 const ERASED_BEFORE: &str = "The Host held nothing under this identifier since an earlier erasure. That erasure's certificate says whether it found anything.";
 const NAME: &str = "This looks like a person's name, and the Host doesn't find data by name. Give an e-mail address, phone number, IBAN, card \
      or national number, the token of one of these, or the id that a tool's data-subject tag points to.";
+const AMID_TEXT: &str = "This is not an identifier alone, so it reaches nothing that tools returned. Give the number or the address alone, without a name, brackets, mailto: or tel:.";
+const NO_SESSION: &str = "No stored call had this identifier, so this covers only records such as consents. If tools know the person by \
+     another, such as an e-mail address, export and erase by that too.";
 const SEVERAL: &str = "The export has different names or e-mail addresses. Check that all are this person's before you pass it on: people may share an identifier.";
 const OTHER_SPELLING: &str = "The Host also has data under this number's other spelling, with or without (0). Erase the number again to reach it.";
 const REPEATED: &str = "The subject was erased before, so this erasure can't count all that is still reversible. Keep the earlier certificate with this one, \
@@ -27,13 +31,16 @@ const NO_RECIPIENTS: &str = "The export names no recipients, although a session 
      also if a hold keeps values. Look up the sessions of the export's values: aesp audit search --session ID";
 const REVIEW: &str = "Review needs_review before you pass the export on. It has what is linked to this person but may be somebody else's: remove what is.";
 
-/// Returns a warning if a subject is named in a way that misses data: by a person's name, or by one form of a phone number.
+/// Returns a warning if a subject is named in a way that misses data: by a person's name, an address amid other text, or one form of a phone number.
 #[must_use]
 pub fn identifier_warning(named: &str) -> Option<String> {
     let plain = crate::pasted::plain(named);
     let named = plain.trim();
     if is_full_name(named) {
         return Some(NAME.to_owned());
+    }
+    if is_amid_text(named) {
+        return Some(AMID_TEXT.to_owned());
     }
     let other = other_phone_form(named)?;
     let mut warning = format!(
@@ -43,6 +50,15 @@ pub fn identifier_warning(named: &str) -> Option<String> {
         warning.push_str(&format!(" If tools write it both with and without (0), also try {spelling}."));
     }
     Some(warning)
+}
+
+/// Returns whether a subject is named by an address with a name, a link or a mask.
+#[must_use]
+pub fn is_amid_text(named: &str) -> bool {
+    match named.trim().split_once('@') {
+        Some((before, _)) => token_in(before).is_none() && has_other_text(named.trim()),
+        None => is_mask_or_link(named.trim()),
+    }
 }
 
 /// Returns whether a subject is named by several words, as no identifier is.
@@ -87,6 +103,9 @@ pub fn erasure_warnings(named: &str, statement: &Value) -> Vec<String> {
         None if !has_keys => nothing_found(named, NOTHING),
         _ => Vec::from_iter(identifier_warning(named)),
     };
+    if statement["remains"]["no_session"].is_string() {
+        warnings.push(NO_SESSION.to_owned());
+    }
     if statement["remains"]["other_spelling"].is_string() {
         warnings.push(OTHER_SPELLING.to_owned());
     }
@@ -185,6 +204,13 @@ pub fn export_warnings(named: &str, export: &ExportDataSubjectResponse) -> Vec<S
     if review.is_none() && counts.iter().all(|count| *count == 0) {
         return nothing_found(named, NOTHING);
     }
+    if review.is_none()
+        && export.values.is_empty()
+        && export.results.is_empty()
+        && export.recipients.is_empty()
+    {
+        warnings.push(NO_SESSION.to_owned());
+    }
     let mut names = BTreeSet::new();
     let mut addresses = BTreeSet::new();
     for found in &export.values {
@@ -232,6 +258,8 @@ mod tests {
     fn a_name_and_a_phone_number_get_a_hint() {
         for (named, hint) in [
             ("Ida O'Brekke", "by name"),
+            ("Ida <ida@example.org>", "address alone"),
+            ("tel:+442079460958", "address alone"),
             ("+31 6 55512987", "0655512987"),
             ("+49 30 901820", "+49 (0)30901820"),
             ("+353 21 5550132", "0215550132"),
@@ -240,9 +268,23 @@ mod tests {
         ] {
             assert!(identifier_warning(named).unwrap().contains(hint), "{named}");
         }
-        for named in ["ada@example.org", "C-17", "assistant", "4111 1111 1111 1111"] {
+        for named in [
+            "ada@example.org",
+            "C-17",
+            "assistant",
+            "4111 1111 1111 1111",
+            "<EMAIL_ADDRESS_7f3a09c41be2d865>@ses_1",
+        ] {
             assert_eq!(identifier_warning(named), None, "{named}");
         }
+    }
+
+    #[test]
+    fn an_export_or_erasure_of_nothing_but_consents_says_so() {
+        let export = ExportDataSubjectResponse { consents: vec![Default::default()], ..Default::default() };
+        assert_eq!(export_warnings("C-17", &export), [NO_SESSION]);
+        let statement = json!({ "result": "erased", "remains": { "no_session": "" } });
+        assert_eq!(erasure_warnings("C-17", &statement), [NO_SESSION]);
     }
 
     #[test]

@@ -8,7 +8,7 @@ use std::sync::Arc;
 
 use aesp_audit::{DATA_SUBJECT, Event};
 use aesp_call::{Calls, Granted};
-use aesp_privacy::{Erased, Erasure, Linked, SubjectName};
+use aesp_privacy::{Erased, Erasure, SubjectName};
 use aesp_proto::{
     Error, PrincipalId, SubjectRequestId, TenantId,
     v1::{self, Consent, Consents, EventType, Outcome, privacy_service_server::PrivacyService},
@@ -56,7 +56,7 @@ impl Privacy {
         let captures_content = view.tenant.config().captures_content();
         let keys = base.store.run(move |tx| Box::pin(tx.audit_subjects(tenant, subject))).await?;
         // An account's events are sealed under its key, also if a request drew that.
-        let has_data = is_known || linked != Linked::default() || (is_account && !keys.is_empty());
+        let has_data = is_known || !linked.is_empty() || (is_account && !keys.is_empty());
         let salt = base.entropy.bytes();
         Ok((
             erasure,

@@ -2,10 +2,11 @@
 
 use std::{
     cmp::Reverse,
+    collections::BTreeSet,
     path::{Path, PathBuf},
 };
 
-use aesp_privacy::{MAX_CONSENTS, identifier_warning};
+use aesp_privacy::{MAX_CONSENTS, identifier_warning, is_amid_text};
 use aesp_proto::{
     Clock, SystemClock,
     v1::{self, LegalBasis},
@@ -68,6 +69,9 @@ pub(crate) struct Give {
 impl Give {
     /// Stores the record, and returns all of the subject's.
     async fn run(self, ctx: &Context) -> Result<tonic::Response<v1::Consents>, Failure> {
+        if is_amid_text(&self.subject) {
+            identifier_warning(&self.subject).iter().for_each(|warning| ctx.warnings.show(warning));
+        }
         let mut privacy = ctx.client()?.privacy();
         let listing = v1::GetConsentsRequest { tenant_id: ctx.tenant(), subject: self.subject.clone() };
         let read = privacy.get_consents(listing.clone()).await.map_err(Failure::from);
@@ -135,6 +139,7 @@ async fn import(ctx: &Context, path: &Path) -> Result<(), Failure> {
     let mut consents = file::parse(path, |text| {
         read(text).map_err(|why| Failure::usage(why, "correct the file; nothing was imported"))
     })?;
+    import_warnings(&consents).iter().for_each(|warning| ctx.warnings.show(warning));
     // Newest first, so that the Host leaves out the older rows and doesn't store them for a moment.
     consents.sort_by_key(|consent| Reverse(precedence(consent)));
     let bar = progress::items("importing", consents.len());
@@ -155,6 +160,32 @@ async fn import(ctx: &Context, path: &Path) -> Result<(), Failure> {
     let mut report = to_json("PutConsentsResponse", &total)?;
     report["superseded"] = consents.len().saturating_sub(total.stored as usize).into();
     ctx.console.value(&report)
+}
+
+/// Warns of rows that will match no call: a subject amid other text, or the withdrawal of a purpose that no grant in the file has.
+fn import_warnings(consents: &[v1::Consent]) -> Vec<String> {
+    let mut warnings = Vec::new();
+    let amid_text = consents.iter().filter(|consent| is_amid_text(&consent.subject)).count();
+    if amid_text > 0 {
+        warnings.push(format!(
+            "Subjects with a name, brackets, mailto: or tel: match no call, so their rows give and end no consent: {amid_text} in this file. \
+             Import them again with the identifier alone."
+        ));
+    }
+    let purposes = |is_wanted: fn(&v1::Consent) -> bool| {
+        BTreeSet::from_iter(
+            consents.iter().filter(|one| is_wanted(one)).map(|one| one.purpose.trim().to_lowercase()),
+        )
+    };
+    let granted = purposes(|consent| consent.granted_at_ms != 0 || consent.withdrawn_at_ms == 0);
+    let withdrawn = purposes(|consent| consent.withdrawn_at_ms != 0);
+    let only_withdrawn = Vec::from_iter(withdrawn.difference(&granted).map(String::as_str)).join(", ");
+    if !only_withdrawn.is_empty() {
+        warnings.push(format!(
+            "The file withdraws purposes that it doesn't grant: {only_withdrawn}. Check their spelling, because a mistyped one ends no consent."
+        ));
+    }
+    warnings
 }
 
 /// Returns a record's date, and whether it is a withdrawal. Rows without a date rank last, so they meet the file's withdrawals.
@@ -267,6 +298,15 @@ mod tests {
         ] {
             assert_eq!(read(saved).unwrap(), plain, "{saved}");
         }
+    }
+
+    #[test]
+    fn rows_that_would_end_no_consent_get_a_warning() {
+        let header = "subject,purpose,granted_at,withdrawn_at\nnk@example.org,marketing,2026-01-01,\n";
+        let warnings = |row: &str| import_warnings(&read(&format!("{header}{row}\n")).unwrap()).concat();
+        assert_eq!(warnings("nk@example.org,marketing,,2026-02-01"), "");
+        assert!(warnings("Nell <nk@example.org>,marketing,,2026-02-01").contains("identifier alone"));
+        assert!(warnings("nk@example.org,marketting,,2026-02-01").contains("marketting"));
     }
 
     #[test]
