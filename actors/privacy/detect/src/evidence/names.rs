@@ -10,16 +10,14 @@ use aesp_data_types::{
 };
 use aesp_decode::classes::Classes;
 use aesp_scan::{Budget, Scan};
-use aesp_values::plausible;
+use aesp_values::{
+    key_kinds::{is_further_address_key, is_surname_key},
+    plausible,
+};
 use ahash::RandomState;
 
 use super::{attributes, maps::Map, ordinary::Ordinary};
-use crate::{
-    Detector,
-    layout::{is_further_address_key, is_surname_key},
-    one_person::Path,
-    qualifier::Qualifier,
-};
+use crate::{Detector, one_person::Path, qualifier::Qualifier};
 
 /// A name of letters alone that is shorter holds no built-in type.
 const PLAIN_NAME_BYTES: usize = 32;

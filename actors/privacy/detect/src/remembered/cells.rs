@@ -4,10 +4,10 @@
 
 use std::{ops::Range, sync::Arc};
 
-use aesp_decode::words::without_zero_fraction;
 use aesp_records::{HeadlessTable, table_around};
 use aesp_scan::{Basis, Hit, rule_names};
 use aesp_values::{
+    cells::{bare_number, is_cell_border},
     everyday::{is_distinctive, is_stand_in},
     lists,
     masks::is_masked,
@@ -275,14 +275,6 @@ impl Remembered {
     }
 }
 
-/// Returns a cell without what programs add to a number: a spreadsheet's mark for text, or the `.0` of a float.
-fn bare_number(text: &str, cell: &Range<usize>) -> Range<usize> {
-    let value = &text[cell.clone()];
-    let unmarked = value.strip_prefix('\'').filter(|rest| plausible::is_digits(rest)).unwrap_or(value);
-    let start = cell.end - unmarked.len();
-    start..start + without_zero_fraction(unmarked).len()
-}
-
 /// Returns a hit that isn't sought elsewhere.
 pub(super) fn cell_hit(cell: Range<usize>, data_type: &Arc<DataType>) -> Hit<'_> {
     Hit { is_certain: false, ..Hit::new(cell.start, cell.end, data_type, CONFIDENCE, Basis::Remembered) }
@@ -290,12 +282,6 @@ pub(super) fn cell_hit(cell: Range<usize>, data_type: &Arc<DataType>) -> Hit<'_>
 
 fn is_initial(word: &str) -> bool {
     word.starts_with(char::is_uppercase) && word.chars().count() == 1
-}
-
-/// Returns whether a text is all that stands between two cells of a row.
-fn is_cell_border(gap: &str) -> bool {
-    let delimiter = gap.trim_matches([' ', '"', '\'']);
-    gap != ", " && [",", ";", "\t", "|", "│", "</td><td>"].contains(&delimiter)
 }
 
 fn is_headless(text: &str, table: &HeadlessTable, hits: &[Hit<'_>]) -> bool {

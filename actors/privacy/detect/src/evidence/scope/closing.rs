@@ -1,12 +1,11 @@
 //! At a member's end: passes on what it shows, and notes it as a possible record.
 
-use std::ops::Range;
-
 use aesp_data_types::{
     keys::{Role, Stem},
     member_names::Uses,
 };
 use aesp_decode::json::{Extent, Leaf, Member, Shape};
+use aesp_values::display_names::mailbox_end;
 
 use super::{
     ABOUT_PERSON, BORN, Holds, NAMED, NAMES_PERSON, Outline, PERSON_TYPE, PERSONAL, PERSONAL_NULL,
@@ -24,36 +23,8 @@ use crate::{
     qualifier::{Qualified, Qualifier},
 };
 
-/// How far after a display name its address ends at most.
-const MAILBOX_BYTES: usize = 320;
 /// Room for so many spares most documents the growth of two lists.
 const USUAL_PARTS: usize = 16;
-
-/// Returns where a value ends, with the other half of its mailbox if that follows. What the key of `From: Ada <ada@example.org>` says holds
-/// for both the name and the address, though the value of a labelled line is only the first.
-fn mailbox_end(text: &str, value: Range<usize>) -> usize {
-    let limit = text.floor_char_boundary(value.end + MAILBOX_BYTES);
-    let Some(after) = text.get(value.end..limit) else { return value.end };
-    let mut rest = after.trim_start_matches([' ', '"', '\'']);
-    if rest.starts_with('(')
-        && let Some(close) = rest.find([')', '\n'])
-    {
-        rest = &rest[close + 1..];
-        if text.get(value.clone()).is_some_and(|address| address.contains('@')) {
-            return limit - rest.len();
-        }
-        rest = rest.trim_start_matches(' ');
-    }
-    let Some(inside) = ["<", "&lt;", "[mailto:"].iter().find_map(|opener| rest.strip_prefix(opener)) else {
-        return value.end;
-    };
-    let address = inside.split(['>', ']', ' ', '\n']).next().unwrap_or_default();
-    if address.contains('@') {
-        limit - inside.len() + (address.len() + 1).min(inside.len())
-    } else {
-        value.end
-    }
-}
 
 /// Returns where a member begins in the input, with the quote before its name.
 fn member_start(extent: &Extent<'_>) -> usize {

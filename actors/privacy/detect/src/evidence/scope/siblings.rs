@@ -2,7 +2,9 @@
 
 use aesp_data_types::{keys::Key, rule::is_among};
 
-use crate::{evidence::names::HASHER, layout::is_surname_key};
+use aesp_values::key_kinds::is_surname_key;
+
+use crate::evidence::names::HASHER;
 
 const MAIL: u8 = 1;
 const SURNAME: u8 = 1 << 1;
