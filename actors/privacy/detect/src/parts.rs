@@ -134,7 +134,7 @@ struct Node<'f> {
     /// The first e-mail address or name in its items, how many of them have it, and how many have another.
     item_name: Option<&'f str>,
     namesakes: usize,
-    strangers: usize,
+    other_names: usize,
     /// Whether somebody whom it names stands in for its own person.
     has_stand_in: bool,
 }
@@ -202,7 +202,7 @@ impl<'f> Tree<'f> {
             nested: person,
             item_name: None,
             namesakes: 0,
-            strangers: 0,
+            other_names: 0,
             has_stand_in: false,
         });
         self.nodes.len() - 1
@@ -306,7 +306,7 @@ impl<'f> Tree<'f> {
             } else if let Some(name) = person.mail.or(person.name) {
                 let is_namesake = *parent.item_name.get_or_insert(name) == name;
                 parent.namesakes += usize::from(is_namesake);
-                parent.strangers += usize::from(!is_namesake);
+                parent.other_names += usize::from(!is_namesake);
             }
         }
     }
@@ -351,7 +351,7 @@ impl<'f> Tree<'f> {
         let is_sole = self.is_sole(node, outer);
         // One item with an address may be the next person's, after a record whose beginning is cut off.
         let is_repeated = list.children > 1 || node.person.mail.is_none();
-        let is_only_name = list.namesakes > 0 && list.strangers == 0 && node.parent != outer.head;
+        let is_only_name = list.namesakes > 0 && list.other_names == 0 && node.parent != outer.head;
         let is_one_name =
             (list.namesakes == list.children || is_only_name) && is_repeated && !outer.is_among_others;
         let is_own_contact = list.part.relation == Relation::Contacts
