@@ -3,8 +3,9 @@
 //! Each way to find a type is a [`rule::Row`] in [`tables`]. [`keys`] reads a member's name or a column's heading by the words of those rows,
 //! and [`member_names`], [`locales`] and [`name_forms`] by what formats call their own structures. [`forms`] and [`unusual`] check a whole
 //! value against a row, [`prose`] finds where one ends, and [`literals`] finds the rows' prefixes and context words in a text.
-//! [`unlisted`] judges names under the keys that no row has.
+//! [`unlisted`] judges names under the keys that no row has, and [`attributes`] knows the members that show a record to be a person's or a thing's.
 
+pub mod attributes;
 mod data_type;
 pub mod forms;
 pub mod keys;

@@ -4,7 +4,6 @@ mod about_fields;
 mod accounts;
 mod addressees;
 mod aliases;
-mod attributes;
 mod below_things;
 mod captions;
 mod cells;
@@ -28,7 +27,6 @@ pub(crate) mod plain_copy;
 mod remainder;
 mod scope;
 mod sections;
-pub(crate) mod short_forms;
 mod text_records;
 mod titles;
 mod translations;
@@ -46,6 +44,7 @@ use std::{
 use aesp_data_types::{keys::Key, unlisted};
 use aesp_decode::json::{Extent, Leaf, Member, Scalar, Shift, Step, Visitor, walk};
 use aesp_fingerprint::whole_number;
+use aesp_labels::{Labels, Signs};
 use aesp_records::Escapes;
 use aesp_scan::{Basis, Budget, Hit, Lexicon, Scan, rule_names};
 use aesp_values::{everyday, given_names, handles, places, plausible};
@@ -61,7 +60,6 @@ use self::{
 };
 use crate::{
     DataType, Detector, Error, Finding, MAX_FINDINGS, Opened, Place,
-    labels::{Labels, Signs},
     layout::Layout,
     one_person::{self, Field},
     parts::{self, Part},
@@ -172,7 +170,9 @@ impl<'d> Evidence<'d> {
         if !evidence.signs.suggest_labels(&detector.rules.keys) {
             return Ok(evidence);
         }
-        let labels = Labels::of_document(detector, json, evidence.running.as_deref().unwrap_or_default())?;
+        let running = evidence.running.as_deref().unwrap_or_default();
+        let is_taken: &dyn Fn(&Leaf<'_>) -> bool = &|string| is_running(running, string);
+        let labels = Labels::of_document(detector, json, (!running.is_empty()).then_some(is_taken))?;
         if labels.is_empty() { Ok(evidence) } else { judge(labels) }
     }
 

@@ -2,7 +2,7 @@
 //!
 //! A [`Detector`] reads a document twice. The first pass (`evidence`) scans each string, number and name with what its key, its record, its
 //! column and the schema say. It judges the records of a text, which `aesp_records` reads, in the same way. If values turn out to be keys
-//! (`labels`), that pass is repeated with them. The second (`locate`) adds other occurrences of the certain values, and maps each to bytes of
+//! (`aesp_labels`), that pass is repeated with them. The second (`locate`) adds other occurrences of the certain values, and maps each to bytes of
 //! the input; `parts` then says whose record it lies in. A [`StreamScanner`] does the same for chunks whose text runs on. The types are rows
 //! in `aesp_data_types`; `docs/reference/data-types.md` has the rules. A document with text in base64 is read with that text decoded (`blobs`).
 //!
@@ -23,7 +23,6 @@ mod hunks;
 mod identifiers;
 mod impersonal;
 mod key_position;
-mod labels;
 mod layout;
 mod lead;
 mod locate;

@@ -5,6 +5,7 @@ mod kind;
 
 use std::{collections::BTreeMap, mem::take, ops::Range, sync::Arc};
 
+use aesp_data_types::attributes;
 use aesp_data_types::keys::{Role, Stem};
 use aesp_data_types::member_names::Uses;
 use aesp_decode::json::Leaf;
@@ -18,7 +19,7 @@ pub(super) use self::kind::Kind;
 use super::{
     Evidence,
     aliases::Aliased,
-    attributes, below_things, certainty,
+    below_things, certainty,
     goods::{self, Orders, OwnName},
     scope::{
         ADDRESS, COUNTED, HALF_NAMED, HOLDS_NAMES, NAMED, OF_OBJECT, OF_PERSON, OF_PLACE, PAIR, PERSONAL,

@@ -8,11 +8,12 @@ use std::{
 
 use aesp_data_types::keys::Keys;
 use aesp_decode::json::{Leaf, Step, Visitor};
+use aesp_labels::Labels;
 use aesp_records::Vocabulary;
 use aesp_scan::{Basis, Hit, rule_names};
 
 use super::Evidence;
-use crate::{Error, MAX_FINDINGS, labels::Labels, parts::Part};
+use crate::{Error, MAX_FINDINGS, parts::Part};
 
 const DELIMITERS: [char; 4] = [',', ';', '\t', '|'];
 const MAX_HEADER_BYTES: usize = 1_024;

@@ -5,10 +5,12 @@
 use std::{cell::RefCell, sync::Arc};
 
 use aesp_data_types::{
+    attributes,
     keys::{Key, Keys},
     member_names::Uses,
 };
 use aesp_decode::classes::Classes;
+use aesp_labels::Names;
 use aesp_scan::{Budget, Scan};
 use aesp_values::{
     key_kinds::{is_further_address_key, is_surname_key},
@@ -16,7 +18,7 @@ use aesp_values::{
 };
 use ahash::RandomState;
 
-use super::{attributes, maps::Map, ordinary::Ordinary};
+use super::{maps::Map, ordinary::Ordinary};
 use crate::{Detector, one_person::Path, qualifier::Qualifier};
 
 /// A name of letters alone that is shorter holds no built-in type.
@@ -189,18 +191,23 @@ pub(crate) fn is_plain(text: &str) -> bool {
     text.len() < PLAIN_NAME_BYTES && Classes::of(text.as_bytes()).is_plain_name()
 }
 
-/// Returns the meaning of a name.
-pub(crate) fn key_of<'d>(detector: &'d Detector, text: &str) -> Key<'d> {
-    Name::with(detector, text, |name| name.key)
-}
+impl Names for Detector {
+    #[inline]
+    fn keys(&self) -> &Keys {
+        &self.rules.keys
+    }
 
-/// Returns what a member may be for.
-#[inline]
-pub(crate) fn uses_of(detector: &Detector, text: &str) -> Uses {
-    let keys = &detector.rules.keys;
-    let is_builtin = Arc::ptr_eq(keys, &detector.rules.builtin.keys);
-    let kept = if is_builtin { Name::kept(text, |name| name.uses) } else { None };
-    kept.unwrap_or_else(|| keys.uses_of(text))
+    #[inline]
+    fn uses_of(&self, name: &str) -> Uses {
+        let keys = &self.rules.keys;
+        let is_builtin = Arc::ptr_eq(keys, &self.rules.builtin.keys);
+        let kept = if is_builtin { Name::kept(name, |kept| kept.uses) } else { None };
+        kept.unwrap_or_else(|| keys.uses_of(name))
+    }
+
+    fn plain_key(&self, text: &str) -> Option<Key<'_>> {
+        is_plain(text).then(|| Name::with(self, text, |name| name.key))
+    }
 }
 
 /// Returns whether a name is like `content-type`, `line1`, `screen size` or `node.js`.

@@ -18,68 +18,26 @@ use aesp_decode::json::{Member, Shape};
 use aesp_values::captions;
 use serde_json::Value;
 
+use aesp_data_types::attributes;
+pub(super) use aesp_data_types::attributes::bits::{
+    ADDRESS, BORN, COUNTED, HALF_NAMED, HOLDS_NAMES, HOLDS_PLACES, IN_DEPARTMENT, IN_SHOP, MEDIA, NAMED,
+    NAMES_PERSON, OF_ACCOUNT, OF_OBJECT, OF_PERSON, OF_PLACE, OF_SALE, PAIR, PERSON_TYPE, PERSONAL,
+    PERSONAL_KEY, PERSONAL_NULL, REFERS_TO_PERSON, RESOURCE, SUPPLIED, THING,
+};
+use aesp_labels::{Headings, Note};
+
 use self::{
     member_names::{index, is_id, is_part_of_address, is_part_of_birth_date, is_party, is_row_label},
     siblings::{Outline, Siblings},
 };
 use super::{
-    Evidence, attributes,
+    Evidence,
     enclosing::Enclosing,
     maps::Map,
     names::{self, HASHER, Name, mixed},
 };
-use crate::{
-    labels::{Headings, Note},
-    schema::{self, Declared},
-};
+use crate::schema::{self, Declared};
 
-/// A value that makes its record a person's.
-pub(super) const PERSONAL: u32 = 1;
-/// A value of somebody whom the record names, such as its author.
-pub(super) const NAMES_PERSON: u32 = 1 << 1;
-pub(super) const ADDRESS: u32 = 1 << 2;
-/// The key of an identifier, whatever its value is.
-pub(super) const PERSONAL_KEY: u32 = 1 << 3;
-/// A member such as `price`.
-pub(super) const THING: u32 = 1 << 4;
-/// A member such as `value`.
-pub(super) const PAIR: u32 = 1 << 5;
-/// A member such as `product` or `total`.
-pub(super) const OF_SALE: u32 = 1 << 6;
-pub(super) const RESOURCE: u32 = 1 << 7;
-/// A member such as `salary`.
-pub(super) const OF_PERSON: u32 = 1 << 8;
-/// A member such as `cpu`, which outweighs one such as `department`.
-pub(super) const OF_OBJECT: u32 = 1 << 9;
-/// A member such as `department` or `login`, which goods and firms have too.
-pub(super) const IN_DEPARTMENT: u32 = 1 << 10;
-/// That department is a shop's.
-pub(super) const IN_SHOP: u32 = 1 << 11;
-/// A member such as `shell`, which a login has.
-pub(super) const OF_ACCOUNT: u32 = 1 << 12;
-/// A member such as `opening_hours`, or a container such as `offices`.
-pub(super) const OF_PLACE: u32 = 1 << 13;
-/// The name of such a container.
-pub(super) const HOLDS_PLACES: u32 = 1 << 14;
-/// The name of a container such as `children`, which in a person's record holds names.
-pub(super) const HOLDS_NAMES: u32 = 1 << 15;
-pub(super) const MEDIA: u32 = 1 << 16;
-/// The name of the record's own person.
-pub(super) const NAMED: u32 = 1 << 17;
-/// Her date of birth.
-pub(super) const BORN: u32 = 1 << 18;
-/// A `type` such as `Contact`. In Salesforce's `attributes` it is that of the record around them.
-pub(super) const PERSON_TYPE: u32 = 1 << 19;
-/// A supplier's e-mail address.
-pub(super) const SUPPLIED: u32 = 1 << 20;
-/// A null under the key of an identifier or a date of birth.
-pub(super) const PERSONAL_NULL: u32 = 1 << 21;
-/// A number under `email`, which counts messages, or a member such as `desktop`.
-pub(super) const COUNTED: u32 = 1 << 22;
-/// A name under a key such as `last`, which is one only beside its other half.
-pub(super) const HALF_NAMED: u32 = 1 << 23;
-/// A member such as `customer_id`, which says whom a note is about.
-pub(super) const REFERS_TO_PERSON: u32 = 1 << 24;
 /// What a wrapper passes on.
 const ABOUT_PERSON: u32 = PERSONAL | NAMES_PERSON | ADDRESS | PERSONAL_KEY | NAMED | BORN;
 

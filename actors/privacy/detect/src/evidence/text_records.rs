@@ -15,6 +15,7 @@ use aesp_decode::{
     json::{Leaf, Written},
     replay::replay,
 };
+use aesp_labels::Labels;
 use aesp_records::{Escapes, Event, Form, Vocabulary, has_identifier};
 use aesp_scan::{Basis, Hit, Scan, is_local_part, tenant};
 use aesp_values::entries::item_end;
@@ -27,12 +28,10 @@ use super::{
     plain_copy,
     scope::{NAMES_PERSON, PERSONAL, Scope},
     sections::{self, contact_block_end},
-    short_forms,
     values::is_long_number,
 };
 use crate::{
     Error,
-    labels::Labels,
     parts::{Part, Relation},
     schema::Declared,
     value_spelling::pluses_as_spaces,
@@ -86,7 +85,7 @@ impl Vocabulary for KnownKeys<'_> {
     }
 
     fn is_form(&self, rows: &mut dyn Iterator<Item = [&str; 2]>) -> bool {
-        short_forms::is_form(self.keys, rows)
+        aesp_labels::is_form(self.keys, rows)
     }
 
     fn is_secret(&self, name: &str) -> bool {

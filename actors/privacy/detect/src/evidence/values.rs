@@ -8,6 +8,7 @@ use aesp_data_types::{
     unusual::{is_literal, may_hold},
 };
 use aesp_decode::{classes::Classes, decorations, json::Leaf, words::without_zero_fraction};
+use aesp_labels::Labels;
 use aesp_records::Form;
 use aesp_scan::{Basis, Hit, Scan, linked_address, resolve, rule_names};
 use aesp_values::{
@@ -27,7 +28,7 @@ use super::{
     },
     unlisted,
 };
-use crate::{Error, Place, labels::Labels, schema::Declared};
+use crate::{Error, Place, schema::Declared};
 
 /// The confidence of a value that only its column gives away.
 pub(super) const ODD: f32 = 0.5;

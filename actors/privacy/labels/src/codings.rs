@@ -1,7 +1,7 @@
 //! Reads the `type` and the `system` of FHIR's identifiers: `{"type": {"coding": [{"code": "MR"}]}, "value": …}`.
 
 /// Returns the key for a code of HL7's table 0203.
-pub(super) fn key_of(code: &str) -> Option<&'static str> {
+pub(crate) fn key_of(code: &str) -> Option<&'static str> {
     match code {
         "MR" => Some("medical_record_number"),
         "SS" => Some("ssn"),
@@ -15,10 +15,10 @@ pub(super) fn key_of(code: &str) -> Option<&'static str> {
 }
 
 /// The member that has the text of an extension.
-pub(super) const EXTENSION_TEXT: &str = "valueString";
+pub(crate) const EXTENSION_TEXT: &str = "valueString";
 
 /// Returns the key for the `url` of an extension.
-pub(super) fn key_of_extension(url: &str) -> Option<&'static str> {
+pub(crate) fn key_of_extension(url: &str) -> Option<&'static str> {
     match url.strip_prefix("http://hl7.org/fhir/StructureDefinition/")? {
         "patient-mothersMaidenName" => Some("mothers_maiden_name"),
         "humanname-own-name" | "humanname-fathers-family" | "humanname-mothers-family" => Some("last_name"),
@@ -28,7 +28,7 @@ pub(super) fn key_of_extension(url: &str) -> Option<&'static str> {
 
 /// Returns the key for a system, or the id of a secret in Azure Key Vault, whose name doesn't end with one.
 #[inline]
-pub(super) fn key_of_system(system: &str) -> Option<&'static str> {
+pub(crate) fn key_of_system(system: &str) -> Option<&'static str> {
     if system == "sms" {
         return Some("mobile");
     }

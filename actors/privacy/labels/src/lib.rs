@@ -1,6 +1,7 @@
 //! Finds the values that are keys of other values: the name of a pair, the headings of a table, the `kind` of a Kubernetes Secret.
 //!
 //! A label may come after its value. So this is a pass of its own, whose notes the judging pass looks up by the number of each member.
+//! [`Signs`] tell whether a document needs it. No I/O and no clock; time is linear in the input.
 
 mod arguments;
 mod cards;
@@ -11,20 +12,24 @@ mod lists;
 mod printed;
 mod questions;
 mod records;
+mod short_forms;
 mod signs;
 mod web_keys;
 mod wrapped_cells;
 
 use std::{collections::BTreeMap, rc::Rc};
 
-use aesp_data_types::{keys::Key, member_names::Uses};
+use aesp_data_types::{
+    keys::{Key, Keys},
+    member_names::Uses,
+};
 use aesp_decode::{
     json::{Leaf, Shape, walk},
     replay::replay,
 };
 use aesp_records::{Container, Event, Value};
+use aesp_scan::Error;
 
-pub(crate) use self::signs::Signs;
 use self::{
     arguments::{Argument, Command},
     documents::Holder,
@@ -34,7 +39,7 @@ use self::{
     web_keys::WebKey,
     wrapped_cells::is_cell_value,
 };
-use crate::{Detector, Error, evidence::Running};
+pub use self::{short_forms::is_form, signs::Signs};
 
 const MAX_LABEL_BYTES: usize = 128;
 /// The member by which Terraform marks the `value` beside it as a secret.
@@ -45,25 +50,40 @@ const HTTP_ONLY: &str = "httpOnly";
 const NAMING: Uses = Uses::LABEL.and(Uses::KIND);
 const LABELLED: Uses = Uses::VALUE.and(Uses::TEXT);
 
+/// Reads the names of members. The caller may keep the readings of those that recur.
+pub trait Names {
+    /// Returns the keys that are known.
+    fn keys(&self) -> &Keys;
+
+    /// Returns what a member may be for.
+    fn uses_of(&self, name: &str) -> Uses;
+
+    /// Returns the meaning of a `type`'s value, if it is as plain as a member's name.
+    fn plain_key(&self, text: &str) -> Option<Key<'_>>;
+}
+
 /// A value that is read as a key.
 #[derive(Clone, Default)]
-pub(crate) struct Label<'d> {
-    pub(crate) text: String,
-    pub(crate) key: Key<'d>,
+pub struct Label<'d> {
+    /// As it is written.
+    pub text: String,
+    /// What it means.
+    pub key: Key<'d>,
 }
 
 /// A table's labels, which follow each other.
 #[derive(Clone, Copy)]
-pub(crate) struct Headings {
+pub struct Headings {
     first: usize,
     count: usize,
     /// The position of the first row below them.
-    pub(crate) first_row: usize,
+    pub first_row: usize,
 }
 
 impl Headings {
     /// Returns the number of a column's label. The rows of a single column may be bare values.
-    pub(crate) fn label(self, column: usize) -> Option<usize> {
+    #[must_use]
+    pub fn label(self, column: usize) -> Option<usize> {
         match self.count {
             1 => Some(self.first),
             count => (column < count).then_some(self.first + column),
@@ -73,44 +93,50 @@ impl Headings {
 
 /// What other members say about a member.
 #[derive(Clone, Copy)]
-pub(crate) enum Note {
+pub enum Note {
     /// It is a pair's label, and so nobody's name.
     Label,
     /// It is the value of the label with this number.
     Value(usize),
+    /// Its items are rows below these headings.
     Rows(Headings),
     /// It has an item for each heading: one row, printed on its own, or a list of columns.
     Row(Headings),
+    /// Its values are secrets, whatever their keys.
     Secrets,
 }
 
 /// The labels of one document or text.
 #[derive(Default)]
-pub(crate) struct Labels<'d> {
+pub struct Labels<'d> {
     labels: Vec<Label<'d>>,
     /// By the number of the member, in the order of entering. The root is 0.
     notes: BTreeMap<usize, Note>,
 }
 
 impl<'d> Labels<'d> {
-    pub(crate) fn of_document(
-        detector: &'d Detector,
+    /// Reads a JSON document, without the strings that are running text of a stream.
+    ///
+    /// # Errors
+    /// If it is no JSON, or nested too deeply.
+    pub fn of_document(
+        names: &'d dyn Names,
         json: &[u8],
-        running: &[Running],
+        is_running: Option<&dyn Fn(&Leaf<'_>) -> bool>,
     ) -> Result<Self, Error> {
-        let mut finder = Finder::new(detector, running);
+        let mut finder = Finder::new(names, is_running);
         let mut root = Scope::default();
         walk(json, &mut finder, &mut root)?;
         finder.close(&mut root, "");
         Ok(finder.found)
     }
 
-    pub(crate) fn of_text(
-        detector: &'d Detector,
-        events: &[Event<'_>],
-        text: &Leaf<'_>,
-    ) -> Result<Self, Error> {
-        let keys = &*detector.rules.keys;
+    /// Reads the records of a text.
+    ///
+    /// # Errors
+    /// If they are nested too deeply.
+    pub fn of_text(names: &'d impl Names, events: &[Event<'_>], text: &Leaf<'_>) -> Result<Self, Error> {
+        let keys = names.keys();
         let mut signs = Signs::default();
         for event in events {
             let (Event::Open { key, .. } | Event::Value(Value { key, .. })) = event else { continue };
@@ -122,7 +148,7 @@ impl<'d> Labels<'d> {
             }
             if let Event::Value(value) = event {
                 signs.note_value(
-                    detector,
+                    names,
                     uses,
                     key.as_deref().unwrap_or_default(),
                     &text.text[value.span.clone()],
@@ -133,22 +159,30 @@ impl<'d> Labels<'d> {
                 }
             }
         }
-        let mut finder = Finder::new(detector, &[]);
+        let mut finder = Finder::new(names, None);
         if signs.suggest_labels(keys) {
             replay(events, text, &mut finder, &mut Scope { is_text: true, ..Scope::default() })?;
         }
         Ok(finder.found)
     }
 
-    pub(crate) fn is_empty(&self) -> bool {
+    /// Returns whether no member has a note.
+    #[must_use]
+    #[inline]
+    pub fn is_empty(&self) -> bool {
         self.notes.is_empty()
     }
 
-    pub(crate) fn note(&self, member: usize) -> Option<Note> {
+    /// Returns the note on a member, by its number in the order of entering.
+    #[must_use]
+    #[inline]
+    pub fn note(&self, member: usize) -> Option<Note> {
         self.notes.get(&member).copied()
     }
 
-    pub(crate) fn label(&self, number: usize) -> &Label<'d> {
+    /// Returns the label that a note refers to.
+    #[must_use]
+    pub fn label(&self, number: usize) -> &Label<'d> {
         &self.labels[number]
     }
 

@@ -9,8 +9,8 @@ use aesp_data_types::{
 use aesp_decode::json::Leaf;
 use aesp_values::plausible::is_digits;
 
-use super::{Label, Labels, codings};
-use crate::Place;
+use crate::{Label, Labels, codings};
+use aesp_decode::json::Place;
 
 /// The members of a `type` that is a record.
 const TYPE_MEMBERS: [&str; 7] = ["", "text", "name", "display", "label", "code", "coding"];
@@ -27,17 +27,17 @@ const MIN_ID_DIGITS: usize = 8;
 
 /// Returns whether a member that may name a kind of thing is a `type`, and no `id` or `title`.
 #[inline]
-pub(super) fn is_type(name: &str) -> bool {
+pub(crate) fn is_type(name: &str) -> bool {
     matches!(name.as_bytes(), [.., b'y', b'p', b'e'] | [.., b'Y', b'P', b'E'] | b"kind" | b"system")
 }
 
-pub(super) fn continues_type(name: &str) -> bool {
+pub(crate) fn continues_type(name: &str) -> bool {
     is_among(&TYPE_MEMBERS, name)
 }
 
 /// Returns whether a key names what has a number. Payments have a type `card`, with numbers of their own.
 #[inline]
-pub(super) fn is_numbered(key: Key<'_>) -> bool {
+pub(crate) fn is_numbered(key: Key<'_>) -> bool {
     let Some(rule) = key.rules.first() else { return false };
     rule.data_type.identifies
         && !key.is_plural
@@ -49,7 +49,7 @@ fn is_phone(key: Key<'_>) -> bool {
 }
 
 /// Returns the label that the value of a `type` gives to a number.
-pub(super) fn label_of<'d>(keys: &'d Keys, value: &str) -> Option<Label<'d>> {
+pub(crate) fn label_of<'d>(keys: &'d Keys, value: &str) -> Option<Label<'d>> {
     let text = codings::key_of_system(value).unwrap_or(value);
     let key = keys.read(text.as_bytes());
     // A product of the type `phone` has a number too.
@@ -62,20 +62,20 @@ fn is_listed(names: &[&str], name: &str) -> bool {
     names.iter().any(|listed| listed.len() <= name.len() && listed.bytes().eq(letters.clone()))
 }
 
-pub(super) fn may_be_number(value: &str) -> bool {
+pub(crate) fn may_be_number(value: &str) -> bool {
     NUMBER_BYTES.contains(&value.len()) && value.bytes().filter(u8::is_ascii_digit).count() >= MIN_DIGITS
 }
 
 /// How a member may hold a document's number.
 #[derive(Clone, Copy)]
-pub(super) enum Holder {
+pub(crate) enum Holder {
     Number,
     /// It may as well be the record's own.
     Id,
 }
 
 impl Holder {
-    pub(super) fn of(leaf: &Leaf<'_>) -> Option<Self> {
+    pub(crate) fn of(leaf: &Leaf<'_>) -> Option<Self> {
         let value = leaf.text;
         if !may_be_number(value) {
             return None;
@@ -94,14 +94,14 @@ impl Holder {
 
 /// What the members of a record say about its document.
 #[derive(Default)]
-pub(super) struct Document<'d> {
-    pub(super) label: Option<Label<'d>>,
+pub(crate) struct Document<'d> {
+    pub(crate) label: Option<Label<'d>>,
     numbers: Vec<usize>,
     id: Option<usize>,
 }
 
 impl<'d> Document<'d> {
-    pub(super) fn add(&mut self, holder: Holder, member: usize) {
+    pub(crate) fn add(&mut self, holder: Holder, member: usize) {
         match holder {
             Holder::Number => self.numbers.push(member),
             Holder::Id => self.id = Some(member),
@@ -109,7 +109,7 @@ impl<'d> Document<'d> {
     }
 
     /// Labels its numbers, or its `id` if no other member can have the number.
-    pub(super) fn close(&mut self, has_value: bool, found: &mut Labels<'d>) {
+    pub(crate) fn close(&mut self, has_value: bool, found: &mut Labels<'d>) {
         let Some(label) = self.label.take() else { return };
         if self.numbers.is_empty() && !has_value && !is_phone(label.key) {
             self.numbers.extend(self.id);

@@ -8,18 +8,17 @@ use aesp_data_types::{
 };
 use aesp_values::{message_ids, plausible::is_digits};
 
-use super::{
-    COOKIES, HTTP_ONLY, MAX_LABEL_BYTES, NAMING, SENSITIVE, cards, codings, documents, is_cell_value,
+use crate::{
+    COOKIES, HTTP_ONLY, MAX_LABEL_BYTES, NAMING, Names, SENSITIVE, cards, codings, documents, is_cell_value,
     questions, records, web_keys,
 };
-use crate::{Detector, evidence::names};
 
 /// Room for so many spares most documents the growth of two buffers.
 const USUAL_NAMES: usize = 24;
 
 /// Whether a document may have labels. Most have none, and need no pass for them.
 #[derive(Default)]
-pub(crate) struct Signs {
+pub struct Signs {
     /// A key is an item of a list, and may label the next one.
     has_listed_key: bool,
     /// The latest list has had an item that is no id. A key after that can only be a heading or an option.
@@ -42,13 +41,15 @@ pub(crate) struct Signs {
 }
 
 impl Signs {
+    /// Notes what a member may be for.
     #[inline]
-    pub(crate) fn note_member(&mut self, uses: Uses) {
+    pub fn note_member(&mut self, uses: Uses) {
         self.uses = self.uses.and(uses);
     }
 
+    /// Notes a member that is a record or a list.
     #[inline]
-    pub(crate) fn note_container(&mut self, uses: Uses, name: &str, is_list: bool) {
+    pub fn note_container(&mut self, uses: Uses, name: &str, is_list: bool) {
         if is_list && name.is_empty() {
             self.note_member(Uses::ROWS);
         }
@@ -56,22 +57,23 @@ impl Signs {
         self.has_kind_container |= uses.has(Uses::KIND);
     }
 
+    /// Notes that the next item is a list's first.
     #[inline]
-    pub(crate) fn begin_list(&mut self) {
+    pub fn begin_list(&mut self) {
         self.is_amid_list = false;
     }
 
     /// Notes the string of a member, or of an item if `name` is empty.
     #[inline]
-    pub(crate) fn note_value(&mut self, detector: &Detector, uses: Uses, name: &str, text: &str) {
+    pub fn note_value(&mut self, names: &impl Names, uses: Uses, name: &str, text: &str) {
         self.has_web_key |= name == web_keys::KEY_TYPE;
         if name.is_empty() || uses.has(NAMING.and(Uses::VALUE).and(Uses::TEXT)) {
-            self.note_possible_label(detector, uses, name, text);
+            self.note_possible_label(names, uses, name, text);
         }
     }
 
     #[inline(never)]
-    fn note_possible_label(&mut self, detector: &Detector, uses: Uses, name: &str, text: &str) {
+    fn note_possible_label(&mut self, names: &impl Names, uses: Uses, name: &str, text: &str) {
         self.has_named_key |= name == codings::EXTENSION_TEXT;
         let name = if uses.has(Uses::VALUE) && is_cell_value(name) { "" } else { name };
         let may_be_new = if name.is_empty() {
@@ -88,19 +90,19 @@ impl Signs {
             return;
         }
         if name.is_empty() {
-            self.note_item(detector, text);
+            self.note_item(names, text);
         } else if documents::is_type(name) || self.has_kind_container {
-            self.note_key(detector, uses, name, text);
+            self.note_key(names, uses, name, text);
         } else {
             self.defer(uses, text);
         }
     }
 
-    fn note_item(&mut self, detector: &Detector, text: &str) {
+    fn note_item(&mut self, names: &impl Names, text: &str) {
         if self.is_amid_list && !text.starts_with('-') {
             self.defer(Uses::LABEL, text);
         } else {
-            self.has_listed_key = key_of(&detector.rules.keys, text).matters() || text == cards::CARD;
+            self.has_listed_key = key_of(names.keys(), text).matters() || text == cards::CARD;
         }
         self.has_listed_key |= aesp_records::password_option(text).is_some();
         self.is_amid_list |= !is_digits(text);
@@ -127,10 +129,10 @@ impl Signs {
         is_other
     }
 
-    fn note_key(&mut self, detector: &Detector, uses: Uses, name: &str, text: &str) {
+    fn note_key(&mut self, names: &impl Names, uses: Uses, name: &str, text: &str) {
         // Types recur as the names of members do, and are nobody's data.
-        let is_kept = name == "type" && names::is_plain(text);
-        let key = if is_kept { names::key_of(detector, text) } else { key_of(&detector.rules.keys, text) };
+        let kept = if name == "type" { names.plain_key(text) } else { None };
+        let key = kept.unwrap_or_else(|| key_of(names.keys(), text));
         self.has_named_key |= is_named_key(uses, key, text);
         self.has_numbered_key |=
             documents::is_numbered(key) && (documents::is_type(name) || documents::continues_type(name));
@@ -138,16 +140,18 @@ impl Signs {
 
     /// Notes a member that is `true` or `false`.
     #[inline]
-    pub(crate) fn note_flag(&mut self, name: &str) {
+    pub fn note_flag(&mut self, name: &str) {
         self.has_named_key |= matches!(name, SENSITIVE | HTTP_ONLY);
     }
 
     /// Notes the value of a member `code`.
-    pub(crate) fn note_code(&mut self, code: &str) {
+    pub fn note_code(&mut self, code: &str) {
         self.has_named_key |= codings::key_of(code).is_some();
     }
 
-    pub(crate) fn suggest_labels(&self, keys: &Keys) -> bool {
+    /// Returns whether the pass for labels may find any.
+    #[must_use]
+    pub fn suggest_labels(&self, keys: &Keys) -> bool {
         const LABELLED: Uses = Uses::VALUE.and(Uses::TEXT).and(Uses::ROWS).and(Uses::DATA);
         let has_key = |(span, uses): &(Range<usize>, Uses)| {
             let text = &self.names[span.clone()];

@@ -1,9 +1,9 @@
 //! A table that a program prints as separate lists: its headings, then each row or a list of all rows.
 
-use super::{Headings, Labels, Note, Scope};
+use crate::{Headings, Labels, Note, Scope};
 
 /// Notes a list that stands alone in a text. `above` are the headings of the lists before it; returns those of the next.
-pub(super) fn add<'d>(
+pub(crate) fn add<'d>(
     list: &mut Scope<'d>,
     above: Option<Headings>,
     found: &mut Labels<'d>,

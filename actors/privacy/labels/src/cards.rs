@@ -4,15 +4,15 @@
 
 use aesp_data_types::keys::Keys;
 
-use super::{Label, Labels, Note, Scope};
+use crate::{Label, Labels, Note, Scope};
 
 /// The first item of a card.
-pub(super) const CARD: &str = "vcard";
+pub(crate) const CARD: &str = "vcard";
 /// The value follows a property's name, its parameters and its type.
 const VALUE_POSITION: usize = 3;
 
 /// Labels an item if it is the value of a property.
-pub(super) fn label_value<'d>(item: &Scope<'d>, list: &Scope<'d>, keys: &'d Keys, found: &mut Labels<'d>) {
+pub(crate) fn label_value<'d>(item: &Scope<'d>, list: &Scope<'d>, keys: &'d Keys, found: &mut Labels<'d>) {
     if item.position != Some(VALUE_POSITION) {
         return;
     }

@@ -1,13 +1,15 @@
 //! The members that say whether a record without an identifier is a person's: `salary` does, and `cpu` says that it isn't.
 
+pub mod bits;
+
 use std::sync::LazyLock;
 
-use aesp_data_types::{
+use crate::{
     keys::trie::{Trie, is_separator},
     rule::{is_among, list},
 };
 
-use super::scope::{
+use self::bits::{
     COUNTED, HOLDS_NAMES, HOLDS_PLACES, IN_DEPARTMENT, IN_SHOP, OF_ACCOUNT, OF_OBJECT, OF_PERSON, OF_PLACE,
     OF_SALE, REFERS_TO_PERSON,
 };
@@ -64,7 +66,8 @@ static TRIE: LazyLock<Trie> = LazyLock::new(|| {
 });
 
 /// Returns what a member's name shows about its record.
-pub(super) fn shown_by(name: &str) -> u32 {
+#[must_use]
+pub fn shown_by(name: &str) -> u32 {
     // `Salary (EUR)`
     let noted = name.strip_suffix(')').and_then(|rest| rest.rsplit_once('('));
     let name = noted.map_or(name, |(name, _)| name);
@@ -91,6 +94,8 @@ fn refers_to_person(name: &str) -> bool {
 }
 
 /// Returns whether what a record shows describes a person.
-pub(super) fn describes_person(shows: u32) -> bool {
+#[must_use]
+#[inline]
+pub fn describes_person(shows: u32) -> bool {
     shows & OF_OBJECT == 0 && (shows & OF_PERSON != 0 || shows & (IN_DEPARTMENT | IN_SHOP) == IN_DEPARTMENT)
 }

@@ -12,27 +12,27 @@ use aesp_values::{
     source_code,
 };
 
-use super::{LABELLED, Label, Labels, NAMING, Scope};
-use crate::evidence::short_forms;
+use crate::short_forms;
+use crate::{LABELLED, Label, Labels, NAMING, Scope};
 
 const MAX_COLUMNS: usize = 2_048;
 /// How many rows above a sheet's headings may be empty, or hold a title or a label with its value.
-pub(super) const MAX_TITLE_ROWS: usize = 6;
+pub(crate) const MAX_TITLE_ROWS: usize = 6;
 const MAX_HEADING_DIGITS: usize = 2;
 /// How many ids may stand before a pair in a row.
 const MAX_IDS: usize = 3;
 
-pub(super) struct Pair<'d> {
-    pub(super) label: Label<'d>,
+pub(crate) struct Pair<'d> {
+    pub(crate) label: Label<'d>,
     /// The number of the value's member.
-    pub(super) value: usize,
+    pub(crate) value: usize,
 }
 
 #[derive(Default)]
-pub(super) struct Items<'d> {
+pub(crate) struct Items<'d> {
     length: usize,
     /// How many items its first item has.
-    pub(super) width: usize,
+    pub(crate) width: usize,
     /// Its first items as labels. An item that can't be one is blank.
     labels: Vec<Label<'d>>,
     /// How many numbers it begins with.
@@ -59,7 +59,7 @@ pub(super) struct Items<'d> {
     /// The number of the last item, if it is a list of rows.
     nested_rows: Option<usize>,
     /// Whether it has turned out to be names with their values.
-    pub(super) are_pairs: bool,
+    pub(crate) are_pairs: bool,
 }
 
 fn is_identifier(text: &str) -> bool {
@@ -106,20 +106,20 @@ fn paired_columns(headings: &[Label<'_>]) -> Option<Rc<[Uses]>> {
 }
 
 impl<'d> Items<'d> {
-    pub(super) fn is_empty(&self) -> bool {
+    pub(crate) fn is_empty(&self) -> bool {
         self.length == 0
     }
 
     /// Returns whether it needs to know its item at a position as a label.
-    pub(super) fn asks(&self, position: usize, may_be_headings: bool) -> bool {
+    pub(crate) fn asks(&self, position: usize, may_be_headings: bool) -> bool {
         position < if may_be_headings { MAX_COLUMNS } else { self.ids + 2 }
     }
 
-    pub(super) fn take_labels(&mut self) -> Vec<Label<'d>> {
+    pub(crate) fn take_labels(&mut self) -> Vec<Label<'d>> {
         take(&mut self.labels)
     }
 
-    pub(super) fn add(&mut self, item: &mut Scope<'d>, is_scalar: bool) {
+    pub(crate) fn add(&mut self, item: &mut Scope<'d>, is_scalar: bool) {
         self.length += 1;
         if self.length == 1 {
             self.width = item.items.length;
@@ -176,7 +176,7 @@ impl<'d> Items<'d> {
     }
 
     /// Returns its first item, if that is a word and the second is a container.
-    pub(super) fn name_before_parameters(&self) -> Option<&str> {
+    pub(crate) fn name_before_parameters(&self) -> Option<&str> {
         if !self.has_container || self.second.is_some() {
             return None;
         }
@@ -189,13 +189,13 @@ impl<'d> Items<'d> {
     }
 
     /// Adds an item that is a column, and begins with its heading.
-    pub(super) fn add_column(&mut self, item: &Scope<'d>) {
+    pub(crate) fn add_column(&mut self, item: &Scope<'d>) {
         let heading = item.items.labels.first().filter(|first| first.key.matters() && is_heading(first));
         self.columns.extend(heading.map(|heading| Pair { label: heading.clone(), value: item.number }));
     }
 
     /// Notes each column's heading. Beside a column of personal data, `Name` and `City` are a person's.
-    pub(super) fn close_columns(&mut self, keys: &'d Keys, found: &mut Labels<'d>) {
+    pub(crate) fn close_columns(&mut self, keys: &'d Keys, found: &mut Labels<'d>) {
         let is_about_people = self.columns.iter().any(|column| !column.label.key.rules.is_empty());
         for Pair { mut label, value } in self.columns.drain(..) {
             if is_about_people && label.key.rules.is_empty() && label.key.is_field() {
@@ -206,26 +206,26 @@ impl<'d> Items<'d> {
     }
 
     /// Returns what each column is for, if these are headings of which one has the keys of another: `id`, `field`, `value`.
-    pub(super) fn paired_columns(&self) -> Option<Rc<[Uses]>> {
+    pub(crate) fn paired_columns(&self) -> Option<Rc<[Uses]>> {
         if self.has_container { None } else { paired_columns(&self.labels) }
     }
 
-    pub(super) fn begins_with_paired_columns(&self) -> bool {
+    pub(crate) fn begins_with_paired_columns(&self) -> bool {
         paired_columns(&self.first_row).is_some()
     }
 
-    pub(super) fn is_list_of_rows(&self) -> bool {
+    pub(crate) fn is_list_of_rows(&self) -> bool {
         self.second_row > 0 && self.rows + 1 == self.length
     }
 
     /// Returns whether the list may be a row of so many columns, and is no other list of names.
-    pub(super) fn is_row(&self, columns: usize) -> bool {
+    pub(crate) fn is_row(&self, columns: usize) -> bool {
         let are_names = self.labels.iter().all(|label| label.text.split('-').all(is_identifier))
             || self.labels.first().is_some_and(|first| is_field(first) && is_heading(first));
         self.length <= columns && 2 * self.length > columns && !are_names
     }
 
-    pub(super) fn are_headings(&self) -> bool {
+    pub(crate) fn are_headings(&self) -> bool {
         !self.has_container
             && self.labels.iter().all(is_heading)
             && self.labels.iter().any(is_field)
@@ -251,13 +251,13 @@ impl<'d> Items<'d> {
     }
 
     /// The same for a list that stands among no other pairs, and so may as well be two names.
-    pub(super) fn lone_pair(&self) -> Option<Pair<'d>> {
+    pub(crate) fn lone_pair(&self) -> Option<Pair<'d>> {
         let value = self.labels.get(self.ids + 1)?;
         if is_identifier(&value.text) { None } else { self.pair() }
     }
 
     /// Notes a list of lists as a table or as pairs. `member` is its own number.
-    pub(super) fn close(&mut self, keys: &Keys, member: usize, found: &mut Labels<'d>) {
+    pub(crate) fn close(&mut self, keys: &Keys, member: usize, found: &mut Labels<'d>) {
         let mut rows = self.short_rows.iter().map(|[label, value]| [label.as_str(), value.as_str()]);
         if self.has_headings() && !short_forms::is_form(keys, &mut rows) {
             self.pairs.drain(..self.pairs_above).for_each(|pair| found.add_pair(pair.label, [pair.value]));

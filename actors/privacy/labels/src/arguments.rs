@@ -2,11 +2,11 @@
 
 use aesp_data_types::keys::Keys;
 
-use super::{Label, Labels};
+use crate::{Label, Labels};
 
 /// What an item of a list may be.
 #[derive(Default)]
-pub(super) enum Argument<'d> {
+pub(crate) enum Argument<'d> {
     #[default]
     Other,
     /// A program that takes a password after the short option with this letter.
@@ -17,7 +17,7 @@ pub(super) enum Argument<'d> {
 }
 
 impl<'d> Argument<'d> {
-    pub(super) fn of(text: &str, keys: &'d Keys) -> Self {
+    pub(crate) fn of(text: &str, keys: &'d Keys) -> Self {
         match text.as_bytes() {
             [b'-', letter] => Self::Short(*letter),
             [b'-', ..] => {
@@ -34,13 +34,13 @@ fn label<'d>(name: &str, keys: &'d Keys) -> Label<'d> {
 
 /// What the items of a list so far say about the next.
 #[derive(Default)]
-pub(super) struct Command<'d> {
+pub(crate) struct Command<'d> {
     password_option: Option<u8>,
     option: Option<Label<'d>>,
 }
 
 impl<'d> Command<'d> {
-    pub(super) fn add(
+    pub(crate) fn add(
         &mut self,
         argument: Argument<'d>,
         member: usize,

@@ -2,10 +2,8 @@
 
 use std::sync::Arc;
 
-use aesp_data_types::{keys::Keys, rule::Rule};
+use aesp_data_types::{attributes, keys::Keys, rule::Rule};
 use aesp_values::{everyday, given_names::is_common_full_name, key_nouns, plausible};
-
-use super::attributes;
 
 /// A longer table is a list.
 pub(crate) const MAX_ROWS: usize = 64;
@@ -15,7 +13,8 @@ const MIN_DISTINCT_BYTES: usize = 7;
 const MAX_FIGURE_DIGITS: usize = 7;
 
 /// Returns whether each row, also the first, is a label and its value.
-pub(crate) fn is_form(keys: &Keys, rows: &mut dyn Iterator<Item = [&str; 2]>) -> bool {
+#[must_use]
+pub fn is_form(keys: &Keys, rows: &mut dyn Iterator<Item = [&str; 2]>) -> bool {
     let rows = Vec::from_iter(rows.take(MAX_ROWS + 1));
     let is_key = |text: &str| {
         text.len() <= MAX_LABEL_BYTES && keys.read(text.trim_end_matches(':').as_bytes()).is_field()

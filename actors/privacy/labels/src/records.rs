@@ -9,7 +9,7 @@ use aesp_data_types::{
 use aesp_decode::json::Shape;
 use aesp_values::{given_names, message_ids, postal};
 
-use super::{Label, Labels, Note, Scope, documents::Document, questions};
+use crate::{Label, Labels, Note, Scope, documents::Document, questions};
 
 /// A `text` with more words is prose about its label.
 const MAX_WORDS: usize = 8;
@@ -38,7 +38,7 @@ struct Value {
 }
 
 #[derive(Default)]
-pub(super) struct Members<'d> {
+pub(crate) struct Members<'d> {
     naming: Option<Naming<'d>>,
     values: Vec<Value>,
     /// Its `text`, if that reads as a field's name.
@@ -46,7 +46,7 @@ pub(super) struct Members<'d> {
     has_answer: bool,
     /// The members that are values only beside a question.
     typed_answers: Vec<usize>,
-    pub(super) id: Option<String>,
+    pub(crate) id: Option<String>,
     document: Document<'d>,
     /// Its own or those of a record in it, such as `schema`.
     headings: Vec<Label<'d>>,
@@ -62,23 +62,23 @@ pub(super) struct Members<'d> {
 }
 
 /// Counts the words of a `text`, up to a few. An address is no prose, however long it is.
-pub(super) fn count_words(text: &str) -> usize {
+pub(crate) fn count_words(text: &str) -> usize {
     let words = text.split_ascii_whitespace().take(MAX_WORDS + 1).count();
     if words > MAX_WORDS && postal::has_house(text) { MAX_WORDS } else { words }
 }
 
 /// Returns whether a `kind` or `type` is that of a Kubernetes Secret. The items of a list of them have only the type.
-pub(super) fn is_secret_kind(uses: Uses, text: &str) -> bool {
+pub(crate) fn is_secret_kind(uses: Uses, text: &str) -> bool {
     uses.has(Uses::KIND) && (matches!(text, "Secret" | "Opaque") || text.starts_with("kubernetes.io/"))
 }
 
 /// Returns whether a member's value, read as a key, says what another value is. `"type": "user"` only says who speaks.
-pub(super) fn may_label(uses: Uses, key: Key<'_>) -> bool {
+pub(crate) fn may_label(uses: Uses, key: Key<'_>) -> bool {
     if uses.has(Uses::KIND) { key.is_field() && key.role != Role::Person } else { key.matters() }
 }
 
 impl<'d> Members<'d> {
-    pub(super) fn add(&mut self, member: &mut Scope<'d>, name: &str, shape: Shape) {
+    pub(crate) fn add(&mut self, member: &mut Scope<'d>, name: &str, shape: Shape) {
         let uses = member.uses;
         self.add_label(member, name, shape);
         self.has_answer |= name == "answer";
@@ -138,18 +138,18 @@ impl<'d> Members<'d> {
     }
 
     /// Notes the label that its `type` gives to a number.
-    pub(super) fn add_document(&mut self, label: Label<'d>, member: usize) {
+    pub(crate) fn add_document(&mut self, label: Label<'d>, member: usize) {
         self.offer(Naming { label: label.clone(), member, source: Source::Kind });
         self.document.label = Some(label);
     }
 
     /// Notes the label that a member's code stands for.
-    pub(super) fn add_coded(&mut self, label: Label<'d>, member: usize) {
+    pub(crate) fn add_coded(&mut self, label: Label<'d>, member: usize) {
         self.offer(Naming { label, member, source: Source::Name });
     }
 
     /// Gives its values a label that no member spells, unless a member names their field.
-    pub(super) fn label_values(&self, label: Label<'d>, found: &mut Labels<'d>) {
+    pub(crate) fn label_values(&self, label: Label<'d>, found: &mut Labels<'d>) {
         if !self.naming.as_ref().is_some_and(|naming| naming.label.key.is_field()) {
             let values = self.values.iter().filter(|value| value.words == 0);
             found.add_pair(label, values.map(|value| value.member));
@@ -165,7 +165,7 @@ impl<'d> Members<'d> {
     }
 
     /// Notes what it has found. Returns its label if it has no value, as a column's description has none.
-    pub(super) fn close(&mut self, is_question: bool, found: &mut Labels<'d>) -> Option<Label<'d>> {
+    pub(crate) fn close(&mut self, is_question: bool, found: &mut Labels<'d>) -> Option<Label<'d>> {
         if self.rows.is_empty() {
             let fitting = self.other_rows.iter().filter(|(_, width)| *width == self.headings.len());
             self.rows.extend(fitting.map(|(member, _)| *member));

@@ -3,12 +3,13 @@
 use std::mem::take;
 
 use aesp_data_types::{keys::Keys, member_names::Uses};
-use aesp_decode::json::{Extent, Leaf, Member, Scalar, Shape, Step, Visitor};
+use aesp_decode::json::{Extent, Leaf, Member, Place, Scalar, Shape, Step, Visitor};
 use aesp_records::Form;
+use aesp_scan::Error;
 use aesp_values::plausible::is_digits;
 
-use super::{
-    COOKIES, HTTP_ONLY, LABELLED, Label, Labels, MAX_LABEL_BYTES, NAMING, SENSITIVE, Scope,
+use crate::{
+    COOKIES, HTTP_ONLY, LABELLED, Label, Labels, MAX_LABEL_BYTES, NAMING, Names, SENSITIVE, Scope,
     arguments::Argument,
     cards, codings,
     documents::{self, Holder},
@@ -17,28 +18,24 @@ use super::{
     records, web_keys,
     wrapped_cells::{self, is_cell_value},
 };
-use crate::{
-    Detector, Error, Place,
-    evidence::{Running, is_running, names},
-};
 
-pub(super) struct Finder<'d, 'r> {
-    detector: &'d Detector,
+pub(crate) struct Finder<'d, 'r> {
+    names: &'d dyn Names,
     keys: &'d Keys,
-    running: &'r [Running],
+    is_running: Option<&'r dyn Fn(&Leaf<'_>) -> bool>,
     members: usize,
     definitions: Definitions<'d>,
     /// Whether the last `majorDimension` was `COLUMNS`. Only that tells Google Sheets' columns from rows that begin with a word like `email`.
     lists_columns: bool,
-    pub(super) found: Labels<'d>,
+    pub(crate) found: Labels<'d>,
 }
 
 impl<'d, 'r> Finder<'d, 'r> {
-    pub(super) fn new(detector: &'d Detector, running: &'r [Running]) -> Self {
+    pub(crate) fn new(names: &'d dyn Names, is_running: Option<&'r dyn Fn(&Leaf<'_>) -> bool>) -> Self {
         Self {
-            detector,
-            keys: &detector.rules.keys,
-            running,
+            names,
+            keys: names.keys(),
+            is_running,
             members: 0,
             definitions: Definitions::default(),
             lists_columns: false,
@@ -66,7 +63,7 @@ impl<'d, 'r> Finder<'d, 'r> {
         Some(if last.key.rules.is_empty() && key.is_field() { Label { text, key } } else { last })
     }
 
-    pub(super) fn close(&mut self, scope: &mut Scope<'d>, name: &str) {
+    pub(crate) fn close(&mut self, scope: &mut Scope<'d>, name: &str) {
         // A key such as `db_password` knows the type better.
         if scope.is_sensitive && !self.keys.read(name.as_bytes()).is_field() {
             // Under a key in capitals, a secret may have spaces.
@@ -130,7 +127,7 @@ impl<'d> Visitor for Finder<'d, '_> {
     type Error = Error;
 
     fn may_pass(&self, record: &Scope<'d>) -> bool {
-        !record.is_coding && !record.is_type && self.running.is_empty()
+        !record.is_coding && !record.is_type && self.is_running.is_none()
     }
 
     /// INVARIANT: it passes only a member about which `leaf` and `leave` would note nothing.
@@ -140,8 +137,7 @@ impl<'d> Visitor for Finder<'d, '_> {
             Scalar::Null | Scalar::Boolean => true,
             Scalar::Number => false,
         };
-        let is_passed =
-            is_plain && !has_own_rule(name) && names::uses_of(self.detector, name) == Uses::default();
+        let is_passed = is_plain && !has_own_rule(name) && self.names.uses_of(name) == Uses::default();
         self.members += usize::from(is_passed);
         is_passed
     }
@@ -152,9 +148,8 @@ impl<'d> Visitor for Finder<'d, '_> {
             Step::Index(index) if !outer.is_text => Some(index),
             _ => None,
         };
-        let uses = outer
-            .uses_of_cell(position, member.shape)
-            .unwrap_or_else(|| names::uses_of(self.detector, member.name()));
+        let uses =
+            outer.uses_of_cell(position, member.shape).unwrap_or_else(|| self.names.uses_of(member.name()));
         if member.shape == Shape::List && (position.is_some() || uses.has(Uses::ROWS)) {
             scope.columns.clone_from(&outer.columns);
         }
@@ -268,6 +263,6 @@ impl<'d> Visitor for Finder<'d, '_> {
     }
 
     fn takes(&mut self, _: &Scope<'d>, string: &Leaf<'_>) -> Result<bool, Error> {
-        Ok(is_running(self.running, string))
+        Ok(self.is_running.is_some_and(|is_running| is_running(string)))
     }
 }
