@@ -5,6 +5,7 @@ mod encoding;
 pub mod escaped_letters;
 mod generated;
 pub mod headings;
+pub mod log_words;
 pub mod margins;
 mod model;
 pub mod notices;

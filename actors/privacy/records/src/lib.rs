@@ -34,7 +34,9 @@ pub use aesp_record_model::{
     Container, Encoding, Escapes, Event, Form, Key, MAX_NESTING, QUOTE_REFERENCES, Records, SqlNotation,
     Value, Vocabulary,
     headings::{SQL_TYPES, is_cast},
-    is_generated, shell_apostrophe,
+    is_generated,
+    log_words::is_log_word,
+    shell_apostrophe,
     titles::has_identifier,
     words::{begins_with, is_among, is_amount, is_particle, is_particle_in_name, raised_suffix},
 };

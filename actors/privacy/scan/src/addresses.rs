@@ -105,7 +105,12 @@ impl Scan<'_, '_> {
     fn display_name(&mut self, end: usize) {
         let end = end - usize::from(self.bytes[..end].ends_with(b"\""));
         let start = run_start(self.bytes, end, LOCAL_BYTES, |byte| !b":,;\"\n()".contains(&byte));
-        let name = self.text.get(start..end).unwrap_or_default().trim_start();
+        let mut name = self.text.get(start..end).unwrap_or_default().trim_start();
+        while let Some((word, rest)) = name.split_once(' ')
+            && aesp_records::is_log_word(word)
+        {
+            name = rest;
+        }
         if plausible::full_name(name) {
             self.hits.push(Hit::new(
                 end - name.len(),

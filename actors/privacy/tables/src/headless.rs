@@ -63,6 +63,7 @@ pub fn table_around(text: &str, value: Range<usize>, floor: usize) -> Option<Hea
     let mut lines = Lines::new(text, line_start(text, floor, value.start), Margin::None);
     let line = separator.next_row(&mut lines)?;
     let line = separator.with_earlier_lines(text, floor, line);
+    let line = separator.first_whole_row(line, &mut lines);
     let is_failing_row = line.text.contains(FAILING_ROW);
     let mut start = line.start;
     let mut rows = vec![separator.split(text, line)];
@@ -72,19 +73,13 @@ pub fn table_around(text: &str, value: Range<usize>, floor: usize) -> Option<Hea
         let row =
             separator.with_earlier_lines(text, floor, Slice::new(text, line_start(text, floor, end)..end));
         start = row.start;
-        let cells = separator.split(text, row);
-        if cells.len() != width {
-            break;
-        }
+        let Some(cells) = separator.cells_of_row(text, row, width) else { break };
         rows.push(cells);
     }
     rows.reverse();
     let mut end = line.end();
     while let Some(line) = separator.next_row(&mut lines) {
-        let cells = separator.split(text, line);
-        if cells.len() != width {
-            break;
-        }
+        let Some(cells) = separator.cells_of_row(text, line, width) else { break };
         rows.push(cells);
         end = line.end();
     }
@@ -129,6 +124,19 @@ impl Separator {
         Some(Slice::new(lines.text, first.start..last.end()))
     }
 
+    /// Takes the next row in the place of a line that only ends a row, and so doesn't show how wide the table is.
+    fn first_whole_row<'t>(self, line: Slice<'t>, lines: &mut Lines<'t>) -> Slice<'t> {
+        let mut ahead = lines.clone();
+        if self.closes_cell(line.text)
+            && let Some(next) = self.next_row(&mut ahead)
+            && self.cells_of_row(lines.text, line, self.split(lines.text, next).len()).is_some()
+        {
+            *lines = ahead;
+            return next;
+        }
+        line
+    }
+
     /// Returns the row that a line ends.
     fn with_earlier_lines<'t>(self, text: &'t str, floor: usize, last: Slice<'t>) -> Slice<'t> {
         if !self.closes_cell(last.text) {
@@ -167,15 +175,37 @@ impl Separator {
         delimiter.map(Self::Delimiter).or((follows_gap || after.starts_with("  ")).then_some(Self::Gap))
     }
 
+    /// Returns the cells of a row of a table, if it has so many, or is cut off in a quoted cell. Those that it lacks then are empty.
+    ///
+    /// A hunk or a `tail` may begin and end in such a cell, and a diff repeats only the line of it that changed.
+    fn cells_of_row(self, text: &str, line: Slice<'_>, width: usize) -> Option<Vec<Range<usize>>> {
+        let missing = |cells: &[Range<usize>], at: usize| Some(vec![at..at; width.checked_sub(cells.len())?]);
+        let is_whole = !has_odd_quotes(line.text);
+        if !is_whole && self.closes_cell(line.text) && !self.opens_cell(line.text) {
+            let cells = self.last_cells(text, line)?;
+            return Some([missing(&cells, line.start)?, cells].concat());
+        }
+        let mut cells = self.split(text, line);
+        if !is_whole && self.opens_cell(line.text) {
+            cells.extend(missing(&cells, line.end())?);
+        }
+        (cells.len() == width).then_some(cells)
+    }
+
+    /// Returns the end of the quoted cell that a line closes, and the cells after it.
+    fn last_cells(self, text: &str, line: Slice<'_>) -> Option<Vec<Range<usize>>> {
+        let Self::Delimiter(delimiter) = self else { return None };
+        let row = without_margin(line);
+        let quote = row.text.find('"')?;
+        let mut cells = split_delimited(text, row.skip(quote + 1), delimiter);
+        cells[0] = row.take(quote).trim().span();
+        Some(cells)
+    }
+
     fn split(self, text: &str, line: Slice<'_>) -> Vec<Range<usize>> {
         let row = without_margin(line);
         match self {
-            Self::Delimiter(delimiter) => {
-                let quote = if has_single_quotes(row.text, delimiter) { b'\'' } else { b'"' };
-                let dialect = Dialect { delimiter, quote, is_spaced: false, width: None, max_breaks: 0 };
-                let cells = dialect.row(row, &mut Lines::new(text, row.end(), Margin::None)).cells;
-                cells.iter().map(|cell| cell.content.span()).collect()
-            }
+            Self::Delimiter(delimiter) => split_delimited(text, row, delimiter),
             Self::Line => boxed_cells(row),
             Self::Gap => {
                 let phrases = words::join(&Measure::Characters.words(row), Word::touches);
@@ -183,6 +213,13 @@ impl Separator {
             }
         }
     }
+}
+
+fn split_delimited(text: &str, row: Slice<'_>, delimiter: u8) -> Vec<Range<usize>> {
+    let quote = if has_single_quotes(row.text, delimiter) { b'\'' } else { b'"' };
+    let dialect = Dialect { delimiter, quote, is_spaced: false, width: None, max_breaks: 0 };
+    let cells = dialect.row(row, &mut Lines::new(text, row.end(), Margin::None)).cells;
+    cells.iter().map(|cell| cell.content.span()).collect()
 }
 
 /// Returns whether a row has its strings in single quotes, as `sqlite3 -quote` prints them.

@@ -18,6 +18,7 @@ mod latex;
 mod lines;
 mod list_table;
 mod margin;
+mod numbered_pairs;
 mod paired;
 mod places;
 mod polars;
@@ -74,6 +75,8 @@ struct Candidate<'t, 'v> {
     previous: &'t str,
     /// The same line with its indentation, unless it belongs to another table.
     above: Option<Slice<'t>>,
+    /// Where its file begins. A result may have several.
+    file_start: usize,
     vocabulary: &'v dyn Vocabulary,
 }
 
@@ -89,6 +92,10 @@ impl<'t> Candidate<'t, '_> {
             .or_else(|| boxed::read(self))
             .or_else(|| delimited::read(self))
             .or_else(|| aligned::read(self))
+    }
+
+    fn begins_file(&self) -> bool {
+        self.line.start <= self.file_start + '\u{feff}'.len_utf8()
     }
 
     /// Returns the table without delimiters that begins here. `name email` may be one heading or two.
@@ -151,7 +158,14 @@ pub fn leading_table_end(input: Input<'_, '_>) -> Option<usize> {
     }) {
         return None;
     }
-    let candidate = Candidate { line, rest, previous, above: None, vocabulary: input.vocabulary };
+    let candidate = Candidate {
+        line,
+        rest,
+        previous,
+        above: None,
+        file_start: input.start,
+        vocabulary: input.vocabulary,
+    };
     let aligned = || {
         aligned::read(&candidate)
             .filter(|table| table.is_drawn || table.header.count_keys(input.vocabulary) > 1)
@@ -190,7 +204,8 @@ fn read_lines<'t>(
         let margin = if is_in_diff { Margin::Diff } else { Margin::above(whole, &lines) };
         let line = margin.strip(whole).unwrap_or(whole).without_byte_order_mark();
         let rest = lines.with_margin(margin);
-        let candidate = Candidate { line, rest, previous, above, vocabulary: input.vocabulary };
+        let candidate =
+            Candidate { line, rest, previous, above, file_start: input.start, vocabulary: input.vocabulary };
         above = Some(line);
         previous = line.text.trim_ascii();
         if previous.is_empty()

@@ -48,8 +48,9 @@ pub fn cell_places(
     let mut previous = "";
     let mut read_to = 0;
     while let Some(line) = lines.next().map(Slice::without_byte_order_mark) {
-        let candidate = Candidate { line, rest: lines.clone(), previous, above: None, vocabulary };
-        let is_first = previous.is_empty() && line.start <= '\u{feff}'.len_utf8();
+        let candidate =
+            Candidate { line, rest: lines.clone(), previous, above: None, file_start: 0, vocabulary };
+        let is_first = previous.is_empty() && candidate.begins_file();
         previous = line.text.trim_ascii();
         if line.start < read_to || previous.is_empty() || previous.starts_with(['{', '}', '<', '|']) {
             continue;

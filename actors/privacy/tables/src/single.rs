@@ -55,7 +55,7 @@ pub(super) fn read<'t>(candidate: &Candidate<'t, '_>) -> Option<Table<'t>> {
         return None;
     }
     // One word below a title is not a table, unless there is nothing else.
-    let is_alone = candidate.line.start <= '\u{feff}'.len_utf8() && lines.is_at_end();
+    let is_alone = candidate.begins_file() && lines.all(|line| line.text.is_empty());
     let is_long_enough = table.rows.len() > 1 || is_alone || is_ruled || heading.text.contains('_');
     (table.rows.len() >= SAMPLE_ROWS || (is_long_enough && is_confirmed(&table))).then_some(table)
 }
@@ -66,7 +66,7 @@ fn without_bold(line: Slice<'_>) -> Slice<'_> {
 
 /// Returns whether a text begins with a heading of several words, as an exported column does.
 fn is_export(candidate: &Candidate<'_, '_>) -> bool {
-    candidate.line.start <= '\u{feff}'.len_utf8() && candidate.line.text.trim_ascii().contains([' ', '_'])
+    candidate.begins_file() && candidate.line.text.trim_ascii().contains([' ', '_'])
 }
 
 /// Returns whether a few words in an exported column stand for a value, since another value follows: `to be confirmed`.

@@ -10,7 +10,7 @@ use aesp_record_model::{
 
 use super::{
     grid::Grid,
-    margin, paired, shape,
+    margin, numbered_pairs, paired, shape,
     slice::Slice,
     transposed::{self, Transposed},
 };
@@ -339,7 +339,9 @@ impl<'t> Table<'t> {
                 return true;
             }
         }
+        let pairs = numbered_pairs::columns(&self.keys);
         if !(self.is_drawn
+            || !pairs.is_empty()
             || known.contains(&true)
             || self.has_pairs(vocabulary)
             || self.lists_names(vocabulary))
@@ -351,7 +353,9 @@ impl<'t> Table<'t> {
         let ends_with_secret = self.keys.last().is_some_and(|key| vocabulary.is_secret(key));
         for row in &self.rows {
             let joined = if ends_with_secret { row.with_rest_joined(text, self.width()) } else { None };
-            joined.as_ref().unwrap_or(row).emit(&self.keys, records);
+            let own =
+                (!pairs.is_empty()).then(|| numbered_pairs::keys_of(row, &self.keys, &pairs, vocabulary));
+            joined.as_ref().unwrap_or(row).emit(own.as_ref().unwrap_or(&self.keys), records);
         }
         records.close(span.end);
         true

@@ -61,7 +61,7 @@ pub fn session_cookies(header: &str) -> Vec<Range<usize>> {
     for pair in header.split(';') {
         if let Some((name, written)) = pair.split_once('=') {
             let quoted = written.trim_start_matches('"');
-            let value = quoted.split([' ', ',', '"']).next().unwrap_or_default();
+            let value = quoted.split([' ', ',', '"', '\'']).next().unwrap_or_default();
             let start = offset + pair.len() - quoted.len();
             if is_credential(value) && is_session(name.trim_ascii(), value) {
                 values.push(start..start + value.len());

@@ -153,8 +153,9 @@ pub(super) static ROWS: &[Row] = &[
         .examples(&["Basic «{a27}=»", "Basic Configuration"]),
     row("HTTP_AUTHORIZATION", "", SECRET).at("authorization:").fields("authorization|authorization header|auth header").parts(headers::authorization)
         .examples(&["Authorization: Token «{h12}»", "-H 'Authorization: Digest «user=\"a\", response=\"{h32}\"»' -v", "Authorization: Bearer $TOKEN", "Authorization: Bearer OAUTH2_TOKEN"]),
-    row("HTTP_AUTHORIZATION", "", SECRET).at("cookie:").fields("cookie|cookie header").parts(headers::session_cookies)
-        .examples(&["> Cookie: theme=dark; sid=«{a20}»; _ga=GA1.2.{d10}.{d10}", "Set-Cookie: shop=«{a32}»; Path=/; HttpOnly", "Cookie: session=<id>; lang=en"]),
+    row("HTTP_AUTHORIZATION", "", SECRET).at("cookie:|-b '|-b \"|-b $'").fields("cookie|cookie header").parts(headers::session_cookies)
+        .examples(&["> Cookie: theme=dark; sid=«{a20}»; _ga=GA1.2.{d10}.{d10}", "Set-Cookie: shop=«{a32}»; Path=/; HttpOnly", "Cookie: session=<id>; lang=en",
+            "curl https://shop.example \\\n  -b 'lang=en; sessionid=«{l32}»' \\", "git checkout -b 'fix-login'"]),
     row("HTTP_AUTHORIZATION", "", SECRET).at("true\t|false\t").parts(headers::stored_cookie)
         .examples(&[".shop.example\tTRUE\t/\tFALSE\t0\tsessionid\t«{l32}»\n", "shop.example\tFALSE\t/\tTRUE\t1893456000\ttheme\tdark\n"]),
     // Passwords in URLs are found in `addresses`.

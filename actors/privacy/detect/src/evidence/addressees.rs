@@ -33,7 +33,7 @@ pub(super) fn names(text: &str, events: &[Event<'_>], identifiers: &[Hit<'_>]) -
     labels.extend(identifiers.iter().filter_map(|hit| name_as_key(text, hit.start)));
     let is_common = |label: &Range<usize>| has_given_name(&text[label.clone()]);
     // The other labels of a list of people are names too.
-    let has_people = 2 * labels.iter().filter(|label| is_common(label)).count() >= labels.len();
+    let has_people = 3 * labels.iter().filter(|label| is_common(label)).count() >= labels.len();
     labels.retain(|label| is_common(label) || (has_people && !is_ordinary_phrase(&text[label.clone()])));
     found.append(&mut labels);
     let entries: Vec<_> = addresses.filter_map(|span| name_of_entry(text, span)).collect();

@@ -28,6 +28,7 @@ use super::{
     plain_copy,
     scope::{NAMES_PERSON, PERSONAL, Scope},
     sections::{self, contact_block_end},
+    titles,
     values::is_long_number,
 };
 use crate::{
@@ -204,7 +205,7 @@ impl<'d> Evidence<'d> {
         let mut introduced = addressees::introduced(string.text, &self.scratch);
         introduced.extend(addressees::later_names(&self.detector.rules.keys, string.text, events));
         let mut heads = Vec::new();
-        if !events.is_empty() {
+        if !events.is_empty() || identifiers.iter().any(|hit| titles::lists_contacts(string.text, hit)) {
             let is_headed = |hit: &&Hit<'_>| is_in_row(hit) || hit.data_type.name == "DATE_OF_BIRTH";
             let details: Vec<_> = self.scratch.iter().filter(is_headed).copied().collect();
             let hits = take(&mut self.scratch);

@@ -26,6 +26,7 @@ const MAX_OWN_IDENTIFIERS: usize = 4;
 const MAX_JOB_LINES: usize = 3;
 const MAX_JOB_BYTES: usize = 80;
 const MAX_LEVEL: usize = 6;
+const CONTACT_SEPARATORS: [&str; 3] = [" | ", " · ", " • "];
 /// What stands between a person's name and her own details.
 #[rustfmt::skip]
 const SUBHEADINGS: [&str; 10] = [
@@ -209,10 +210,14 @@ fn title_above(text: &str, near: usize, identifier: &Hit<'_>) -> Option<Title> {
     let floor = if near == 0 { 0 } else { near + text[near..identifier.start].find('\n')? + 1 };
     let mut end = identifier.start;
     let mut first_label = None;
+    if lists_contacts(text, identifier) {
+        first_label = Some(identifier.start);
+        end = text[floor..end].rfind('\n').map_or(floor, |at| floor + at + 1);
+    }
     let mut job_lines = 0;
     // The highest line with a name's form, since a job has that form too.
     let mut unconfirmed = None;
-    for whole in text[floor..identifier.start].split_inclusive('\n').rev() {
+    for whole in text[floor..end].split_inclusive('\n').rev() {
         let line = margins::content(whole, true);
         let start = end - line.len();
         end -= whole.len();
@@ -242,6 +247,16 @@ fn title_above(text: &str, near: usize, identifier: &Hit<'_>) -> Option<Title> {
     // No firm has a date of birth.
     unconfirmed
         .map(|title| Title { is_confirmed: has_birth_date(own_lines(&text[title.name.end..])), ..title })
+}
+
+/// Returns whether an identifier is an item of a line like that below the name in a CV: `Leeds | ann@example.org | 07700 900121`.
+pub(super) fn lists_contacts(text: &str, identifier: &Hit<'_>) -> bool {
+    let is_item =
+        |sign: &&str| text[identifier.end..].starts_with(*sign) || text[..identifier.start].ends_with(*sign);
+    let near = text.ceil_char_boundary(identifier.start.saturating_sub(MAX_JOB_BYTES));
+    let is_row =
+        || text[near..identifier.start].rsplit('\n').next().is_some_and(|line| line.starts_with('|'));
+    CONTACT_SEPARATORS.iter().any(is_item) && !is_row()
 }
 
 /// Returns where a line, or a row of two cells, has the sign after its label. A drawer of Org mode, such as `:PROPERTIES:`, is none.

@@ -69,6 +69,10 @@ impl Remembered {
         for line in text.split_inclusive('\n').chain([""]) {
             let row = RowShape::of(text, start..start + line.trim_end_matches(['\r', '\n']).len());
             start += line.len();
+            // A diff has a changed header below the old rows.
+            let is_next_header =
+                |row: &RowShape| !table.is_empty() && row.has_only_words() && is_header(detector, line, row);
+            let row = row.filter(|row| !is_next_header(row));
             if table.first().is_some_and(|first| row.as_ref().is_none_or(|row| !row.fits(first))) {
                 if !is_header(detector, above, &table[0]) {
                     self.add_cells(detector, text, &table, &mut found);

@@ -66,3 +66,13 @@ fn the_input_in_a_pydantic_error_has_the_key_of_its_path() {
 fn an_answers_text_has_its_questions_text_for_a_key() {
     check_texts(&[r#"[{"question_text": "Last name", "answer_text": "«PERSON Oldenkamp»"}]"#]);
 }
+
+#[test]
+fn a_numbered_column_of_questions_labels_the_one_beside_it() {
+    check_texts(&[
+        "Event,Question 1,Response 1,Question 2,Response 2\nIntro,Date of birth,«DATE_OF_BIRTH 04/07/1983»,Topic,Mortgage Advice\n\
+         Intro,Topic,Pension Review,What is your phone number?,«PHONE_NUMBER 7700900123»\n",
+        "id,Custom Field 1 - Label,Custom Field 1 - Value\n7,Surname,«PERSON Quandel»\n8,Colour,Teal\n",
+        "Handle,Option1 Name,Option1 Value\napron,Material,Irish Linen\nspoon,Size,Large\n",
+    ]);
+}

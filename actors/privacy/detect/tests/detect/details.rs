@@ -1220,3 +1220,46 @@ fn a_postcode_that_a_program_decorated_stays_hidden_in_its_row() {
         assert_eq!(later(&row), format!("2,[PERSON],[EMAIL_ADDRESS],{expected}\n"));
     }
 }
+
+#[test]
+fn a_header_below_the_removed_rows_of_a_diff_is_no_row() {
+    let header = "id,first_name,last_name,dob,notes";
+    let later = after(&format!("{header}\n2,Ivo,Pellerin,1981-01-02,x\n"));
+    let masked = later(&format!(
+        "@@ -1,3 +1,2 @@\n-b\"\n-2,Ivo,Pellerin,1981-01-02,x\n+{header}\n+2,Ivo,Pellerin,1981-01-02,y\n"
+    ));
+    assert!(masked.ends_with(&format!("+{header}\n+2,[PERSON],[PERSON],[DATE_OF_BIRTH],y\n")), "{masked}");
+}
+
+#[test]
+fn the_product_before_an_orders_buyer_is_no_person() {
+    check_texts(&[
+        "8,«EMAIL_ADDRESS k8@example.org»,19.00,Oak Spoon,«PERSON Kwabena Oduro»,«LOCATION 9 Mill Pond Ln»,«LOCATION 01970»\n",
+    ]);
+}
+
+#[test]
+fn a_name_is_found_above_a_line_of_contact_details_and_in_a_list_of_numbers() {
+    check_texts(&[
+        "# «PERSON Sarah Mitchell»\n\n«EMAIL_ADDRESS sm88@example.org» | «PHONE_NUMBER 07700 900876»\n\n## Experience",
+        "«PERSON Priya Raghunathan»\nSenior Data Engineer\nUK · «EMAIL_ADDRESS x88@example.org» · «PHONE_NUMBER 07700 900876»",
+        "# Acme Widgets\n\n«EMAIL_ADDRESS info@example.org» | «PHONE_NUMBER 020 7946 0958»",
+        "- «PERSON Osric Bellweather»: «PHONE_NUMBER 07700 900722»\n- «PERSON Tamsin Penhallow»: «PHONE_NUMBER 07700 900723»\n\
+         - «PERSON Marnie Eastaugh»: «PHONE_NUMBER 07700 900724»",
+    ]);
+}
+
+#[test]
+fn a_file_below_its_path_is_read_as_it_is_alone() {
+    for title in [
+        "",
+        "/data/names.csv:\n",
+        "==> names.csv <==\n",
+        "/data/a.txt:\nnothing\n\n\n---\n/data/names.csv:\n",
+    ] {
+        check_texts(&[
+            &format!("{title}Last name\n«PERSON Bellweather»\n\n«PERSON Eastaugh»\n"),
+            &format!("{title}surname\n«PERSON Bellweather»\n\n"),
+        ]);
+    }
+}

@@ -129,3 +129,14 @@ fn strong_passwords_side_by_side_need_no_section() {
         "--- a/a.yml\n+++ b/a.yml\n@@ -6,3 +6,3 @@ jobs:\n     a: Build2024Linux\n-    b: Build2024Win64\n+    b: Build2025Win64\n",
     ]);
 }
+
+#[test]
+fn a_row_that_is_cut_in_a_cell_of_several_lines_keeps_its_columns() {
+    check_texts(&[concat!(
+        "--- a/c.csv\n+++ b/c.csv\n@@ -7,7 +7,7 @@\n «LOCATION LS2 6AE»\",«DATE_OF_BIRTH 1962-04-13»,basic\n",
+        " 3,«PERSON Tadhg Trubshaw»,\"«LOCATION 6 Weir Close»\n «LOCATION Leeds»\n",
+        "-«LOCATION LS3 6AE»\",«DATE_OF_BIRTH 1963-04-13»,basic\n+«LOCATION LS3 6AE»\",«DATE_OF_BIRTH 1963-04-13»,gold\n",
+        " 4,«PERSON Chidi Okonkwo»,\"«LOCATION 7 Weir Close»\n «LOCATION Leeds»\n «LOCATION LS4 6AE»\",«DATE_OF_BIRTH 1964-04-13»,basic\n",
+        " 5,«PERSON Yusra Zelenka»,\"«LOCATION 8 Weir Close»\n",
+    )]);
+}

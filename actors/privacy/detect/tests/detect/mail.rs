@@ -77,3 +77,13 @@ fn an_event_s_contact_is_found() {
         "BEGIN:VEVENT\nCONTACT;LANGUAGE=en:«PERSON Marit Oldenkamp»\nEND:VEVENT\n",
     ]);
 }
+
+#[test]
+fn a_logs_level_and_verb_are_no_part_of_the_name_after_them() {
+    check_texts(&[
+        "2026-11-02 10:01:23 WARN Retrying «PERSON Lowenna Penberthy» <«EMAIL_ADDRESS lp@example.org»>\n2026-11-02 10:01:24 WARN Retrying upload",
+        "INFO Invited «PERSON Alfred Irving Vasquez» <«EMAIL_ADDRESS av@example.org»>\nStatus: Invited",
+        "Emailed «PERSON Henrik Vasquez» <«EMAIL_ADDRESS hv@example.org»>",
+        "- Fix CSV Export Encoding <«EMAIL_ADDRESS dev@example.org»>",
+    ]);
+}

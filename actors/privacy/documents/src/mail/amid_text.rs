@@ -4,6 +4,7 @@ use std::ops::Range;
 
 use aesp_record_model::{
     bytes::run_end,
+    log_words::is_log_word,
     words::{is_among, is_particle_in_name},
 };
 use memchr::memchr_iter;
@@ -132,7 +133,8 @@ fn trailing_words(phrase: &str, in_any_case: bool) -> Option<Words> {
         let ends_sentence =
             words.count > 0 && word.len() > 5 && word.ends_with('.') && word.matches('.').count() == 1;
         let is_glued = before_run.ends_with(|last: char| last.is_ascii_digit() || matches!(last, '_' | '@'));
-        if word.is_empty() || ends_sentence || is_glued || is_among(&BEFORE_NAMES, word) {
+        if word.is_empty() || ends_sentence || is_glued || is_among(&BEFORE_NAMES, word) || is_log_word(word)
+        {
             break;
         }
         rest = &rest[..rest.len() - word.len()];

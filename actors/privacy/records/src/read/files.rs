@@ -12,7 +12,7 @@ const MAX_EXTENSION_BYTES: usize = 10;
 /// The line between two files of `read_multiple_files`.
 const SEPARATOR: &str = "---\n";
 
-/// Returns what stands above each file, if a text begins with such a title and has more of them.
+/// Returns what stands above each file, if a text begins with such a title.
 #[inline]
 pub(super) fn titles(input: Input<'_, '_>) -> Vec<Range<usize>> {
     let head = window(input.text.as_bytes(), input.start, MAX_TITLE_BYTES);
@@ -39,7 +39,14 @@ fn all_titles(input: Input<'_, '_>) -> Vec<Range<usize>> {
         previous = line;
         start = end;
     }
-    if titles.len() > 1 { titles } else { Vec::new() }
+    if titles.len() > 1 || heads_only_file(input.text, &titles[0]) { titles } else { Vec::new() }
+}
+
+/// Returns whether a single title is a file's. A key of YAML may be a path too, but has its value indented.
+fn heads_only_file(text: &str, title: &Range<usize>) -> bool {
+    let line = text[title.clone()].trim_ascii_end();
+    let is_absolute = line.starts_with('/') || line.get(1..3) == Some(":\\");
+    is_banner(line) || (is_absolute && line.ends_with(':') && !text[title.end..].starts_with([' ', '\t']))
 }
 
 fn is_banner(line: &str) -> bool {

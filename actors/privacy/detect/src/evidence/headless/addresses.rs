@@ -91,7 +91,9 @@ impl Table<'_> {
             } else if address.has(column) {
                 |value| may_be_town(value) || may_be_street(value)
             } else if self.has_usual_streets(column) {
-                |value| postal::is_address(value) || may_be_street(value)
+                |value| {
+                    postal::is_address(value) || may_be_street(value) || postal::is_distinct_postcode(value)
+                }
             } else {
                 |value| postal::is_address(value) || postal::is_distinct_postcode(value)
             };

@@ -25,7 +25,11 @@ impl Table<'_> {
             let is_detail = |column: usize| {
                 self.has_usual_streets(column) || self.has_mostly(column, plausible::plain_national_phone)
             };
-            Vec::from_iter((is_full && later.any(is_detail)).then_some(first))
+            let Some(detail) = later.find(|column| is_full && is_detail(*column)) else { return Vec::new() };
+            // An order has its product first, and then its buyer with her address.
+            let follows_amount = first > 0 && self.has_mostly(first - 1, is_amount);
+            let is_buyer = |column: usize| is_shaped(column) && self.has_mostly(column, plausible::full_name);
+            vec![if follows_amount && is_buyer(detail - 1) { detail - 1 } else { first }]
         }
     }
 
