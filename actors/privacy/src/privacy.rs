@@ -101,9 +101,7 @@ impl Privacy {
             )
             .remedy("ask the operator to set privacy.names_endpoint, or take the tool out of name_tools")
         })?;
-        // The chunks of a stream continue each other; the strings of a document don't.
-        let texts = documents.iter().map(|json| aesp_detect::texts(json).map(|texts| texts.join("\n")));
-        let text = texts.collect::<Result<String, _>>().map_err(|error| unscanned(&error))?;
+        let text = aesp_detect::texts(documents).map_err(|error| unscanned(&error))?.join("\n");
         Ok(model.names(&text).await?.into_iter().map(|name| (Arc::clone(person), name)).collect())
     }
 

@@ -1,17 +1,23 @@
 //! Collects a document's text for a model.
 
+use std::collections::BTreeMap;
+
 use aesp_decode::json::{Leaf, Visitor, walk};
 
-use crate::{Detector, Error, Place, evidence::Evidence};
+use crate::{
+    Detector, Error, Place,
+    evidence::{Evidence, Running, is_running},
+};
 
-struct Texts {
+struct Texts<'a> {
     /// The numbers of the binary leaves, ascending.
     binary: Vec<usize>,
     leaves: usize,
-    found: Vec<String>,
+    running: &'a [Running],
+    found: &'a mut Vec<String>,
 }
 
-impl Visitor for Texts {
+impl Visitor for Texts<'_> {
     type Scope = ();
     type Error = Error;
 
@@ -22,18 +28,31 @@ impl Visitor for Texts {
         }
         Ok(())
     }
+
+    fn takes(&mut self, (): &(), string: &Leaf<'_>) -> Result<bool, Error> {
+        Ok(is_running(self.running, string))
+    }
 }
 
-/// Returns the decoded string values of a document, with JSON inside strings and text blobs opened, and binary content left out.
+/// Returns the decoded string values of a document or of a stream's chunks, with JSON inside strings and text blobs opened, and binary
+/// content left out. The pieces of a stream's running text are joined; other strings, such as messages of progress, aren't.
 ///
 /// # Errors
 /// As [`Detector::scan`].
-pub fn texts(json: &[u8]) -> Result<Vec<String>, Error> {
+pub fn texts(documents: &[&[u8]]) -> Result<Vec<String>, Error> {
     let detector = Detector::builtin();
-    let evidence = Evidence::of_document(&detector, json, None, false)?;
-    let binary = evidence.hits.iter().filter(|(_, hit)| hit.is_binary()).map(|(leaf, _)| *leaf).collect();
-    let mut texts = Texts { binary, leaves: 0, found: Vec::new() };
-    let json = evidence.opened.as_ref().map_or(json, |opened| &opened.json);
-    walk(json, &mut texts, &mut ())?;
-    Ok(texts.found)
+    let mut found = Vec::new();
+    let mut joined = BTreeMap::<String, String>::new();
+    for json in documents {
+        let evidence = Evidence::of_document(&detector, json, None, documents.len() > 1)?;
+        let binary = evidence.hits.iter().filter(|(_, hit)| hit.is_binary()).map(|(leaf, _)| *leaf).collect();
+        let running = evidence.running.as_deref().unwrap_or_default();
+        let json = evidence.opened.as_ref().map_or(*json, |opened| &opened.json);
+        walk(json, &mut Texts { binary, leaves: 0, running, found: &mut found }, &mut ())?;
+        for piece in running {
+            joined.entry(piece.pointer.clone()).or_default().push_str(&piece.text);
+        }
+    }
+    found.extend(joined.into_values());
+    Ok(found)
 }

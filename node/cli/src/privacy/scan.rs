@@ -70,7 +70,7 @@ impl Scan {
             let json = line.strip_prefix("\u{feff}".as_bytes()).unwrap_or(&line).trim_ascii();
             let mut known = Vec::new();
             if let (Some(model), Some(person), Ok(texts)) =
-                (&model, detector.data_type("PERSON"), texts(json))
+                (&model, detector.data_type("PERSON"), texts(&[json]))
             {
                 known.extend(
                     model.names(&texts.join("\n")).await?.into_iter().map(|name| (Arc::clone(person), name)),

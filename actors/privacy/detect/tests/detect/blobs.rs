@@ -183,7 +183,7 @@ fn a_blob_is_scanned_like_any_string() {
     let findings = scan(&json);
     assert_eq!(&as_scanned(json.as_bytes(), &findings)[findings[0].span.clone()], "Müller".as_bytes());
     assert_ne!(findings[0].record, findings[2].record);
-    assert!(texts(json.as_bytes()).unwrap().contains(&FILE.to_owned()));
+    assert!(texts(&[json.as_bytes()]).unwrap().contains(&FILE.to_owned()));
 }
 
 #[test]

@@ -76,7 +76,7 @@ fn binary_content_is_one_finding() {
         &Hints::default(),
     );
     assert_eq!(
-        texts(br#"[{"data":"aGk=","type":"image"},"{\"a\":\"x\\ny\"}",1]"#).unwrap(),
+        texts(&[br#"[{"data":"aGk=","type":"image"},"{\"a\":\"x\\ny\"}",1]"#]).unwrap(),
         ["image", "x\ny"]
     );
 }
@@ -155,4 +155,13 @@ proptest! {
         fuzzing::detect(text.as_bytes());
         fuzzing::detect(json!({ &key: text, "address": key }).to_string().as_bytes());
     }
+}
+
+#[test]
+fn a_model_gets_a_streams_running_text_joined_and_its_messages_apart() {
+    let chunks: [&[u8]; 2] = [
+        br#"{"message":"Looking at Bo Quist","text":"Ask Ing"}"#,
+        br#"{"message":"Looking further","text":"rid Solheim"}"#,
+    ];
+    assert_eq!(texts(&chunks).unwrap(), ["Looking at Bo Quist", "Looking further", "Ask Ingrid Solheim"]);
 }
