@@ -93,10 +93,11 @@ const erase = ({ subject, subject_id, request_id }) =>
       const named = !subject || TOKEN.test(subject) ? subject_id : subject;
       const { certificate } = await api("POST /v1/privacy/erasures", { subject: named, reason: `request ${request_id}` });
       save(`${request_id}-certificate.json`, [pretty(certificate)]);
-      const { result, still_reversible, kept_for_holds } = members(members(certificate).statement);
+      const { result, still_reversible, kept_for_holds, remains } = members(members(certificate).statement);
       if (kept_for_holds) return someStay("A legal hold on somebody else keeps them. Erase again after the release.");
       if (Array.isArray(still_reversible) && still_reversible.length)
         return someStay("The certificate's still_reversible says which tokens, and why.");
+      if (members(remains).no_session) return someStay("No stored call had this identifier. Erase the person's others too.");
       return /^(nothing_found|already_erased)$/.test(String(result)) && nothingFound();
     },
   });
