@@ -172,10 +172,13 @@ pub fn names_party(key: &str) -> bool {
 
 /// A party's name needs a common given name, and that under a role of people no common word. `Mr J Patel` needs only a key with `name`.
 fn is_evident(key: &str, value: &str) -> bool {
+    let is_uncommon = || !value.split(' ').any(everyday::is_common_word);
+    if key.eq_ignore_ascii_case("who") {
+        return plausible::full_name(value) && is_uncommon() && !everyday::has_business_word(value);
+    }
     if !names_party(key) {
         return says_name(key) && is_formal_name(value);
     }
-    let is_uncommon = || !value.split(' ').any(everyday::is_common_word);
     let is_name = plausible::full_name(value) || couples::names_people(value);
     let is_of_people = || last_noun(key).is_some_and(key_nouns::is_persons_role);
     is_name

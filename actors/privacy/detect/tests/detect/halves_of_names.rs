@@ -50,3 +50,11 @@ fn the_halves_in_an_insert_are_remembered_and_spell_a_login() {
         r#"{"full_name": "«PERSON David Lee Austin»", "User": "«PERSON daustin»"}"#,
     ]);
 }
+
+#[test]
+fn one_common_given_name_shows_the_columns_first_and_last_to_have_names() {
+    check_texts(&[
+        "First,Last,Dept\n«PERSON Osric»,«PERSON Bellweather»,Ops\n«PERSON Sarah»,«PERSON Trubshaw»,HR\n«PERSON Marnie»,«PERSON Eastaugh»,HR\n",
+        "Route,First,Last\n7,Truro,Redruth\n9,Penzance,Falmouth\n",
+    ]);
+}

@@ -87,7 +87,7 @@ fn an_everyday_surname_is_found_under_any_alias_and_beside_an_initial() {
         "[{'label': '«PERSON Brown»', 'n': 3}, {'label': '«PERSON Wu»', 'n': 1}]",
         "[{'id': 1, 'value': '«PERSON Brown»'}, {'id': 2, 'value': '«PERSON Wu»'}]",
         "[{'label': '«PERSON Brown»', 'value': 3}, {'label': '«PERSON Wu»', 'value': 1}]",
-        "[{'who': 'E. «PERSON Brown»'}, {'who': '«PERSON Wu», L.'}]",
+        "[{'shown': 'E. «PERSON Brown»'}, {'shown': '«PERSON Wu», L.'}]",
         "[{'label': 'Brown'}, {'label': 'Purple'}]",
     ];
     check_marked(&rows, later);

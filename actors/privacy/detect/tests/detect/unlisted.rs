@@ -199,3 +199,11 @@ fn korean_and_japanese_names_count_under_a_role() {
 fn a_member_of_a_club_needs_no_common_given_name() {
     check_texts(&["Mitglied,Email\n«PERSON Petronella Wickstead»,«EMAIL_ADDRESS a@x.org»\n"]);
 }
+
+#[test]
+fn a_full_name_under_who_needs_no_common_given_name() {
+    check_texts(&[
+        "| Who | Reason |\n|---|---|\n| «PERSON Marnie Eastaugh» | Annual leave |\n| «PERSON Osric Bellweather» | Sick |\n",
+        "| Who | Task |\n|---|---|\n| Platform Team | Upgrade |\n| Customer Support | Reply |\n",
+    ]);
+}

@@ -9,7 +9,7 @@ use crate::{
     DataType,
     evidence::{
         document_numbers,
-        scope::{PAIR, THING},
+        scope::{HALF_NAMED, PAIR, THING},
     },
 };
 
@@ -58,7 +58,10 @@ impl Column<'_> {
             return false;
         }
         let is_thing = doubt.shows & (THING | PAIR) != 0 && !self.has_things;
-        let is_of_people = 2 * (self.personal + self.keyed) >= self.cells || 3 * self.alike >= 2 * self.cells;
+        // Under `first` and `last`, only a common given name shows a row to be a person's.
+        let has_halves = doubt.shows & HALF_NAMED != 0 && 5 * self.personal >= self.cells;
+        let is_of_people =
+            has_halves || 2 * (self.personal + self.keyed) >= self.cells || 3 * self.alike >= 2 * self.cells;
         // Paragraphs of prose need not be about things of one kind.
         let fits = match doubt.kind {
             Kind::FullName => true,
