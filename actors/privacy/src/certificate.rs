@@ -150,12 +150,15 @@ pub async fn certificate(
         "already_erased"
     };
     let mut remains = serde_json::Map::new();
+    // An earlier erasure has taken her from her sessions.
+    let is_repeated = destroyed.len() > keys;
+    let is_in_no_call = erased.linked.is_in_no_session && erased.linked.capture_keys == 0 && !is_repeated;
     let further = [
         erased.is_account.then_some(ACCOUNT_REMAINS),
         erased.has_other_spelling.then_some(OTHER_SPELLING),
         (erased.captures_content && erased.has_data && !erased.is_account).then_some(CAPTURED_CONTENT),
-        (destroyed.len() > keys).then_some(EARLIER_ERASURE),
-        (erased.has_data && erased.linked.is_in_no_session && !erased.is_account).then_some(NO_SESSION),
+        is_repeated.then_some(EARLIER_ERASURE),
+        (erased.has_data && is_in_no_call && !erased.is_account).then_some(NO_SESSION),
     ];
     for (name, what) in REMAINS.into_iter().chain(further.into_iter().flatten()) {
         remains.insert(name.to_owned(), what.into());

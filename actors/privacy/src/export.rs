@@ -144,8 +144,7 @@ pub fn parts_of<'a>(
         let mut members = linked.clone();
         members.retain(|finding| is_value(finding) && link(finding) == wanted);
         members.retain(|finding| owners.of_record(finding).contains(&subject));
-        let record = |finding: &Finding| Excerpt { span: finding.record_span.clone(), depth: finding.depth };
-        outermost(members.into_iter().map(record).collect())
+        outermost(members.into_iter().map(record_of).collect())
     };
     let is_certain = |finding: &&Finding| {
         link(finding) == Link::Certain || pseudonym(keys, &finding.value).is_ok_and(|id| id == subject)
@@ -158,6 +157,7 @@ pub fn parts_of<'a>(
             is_one_record(&decoded(json.get(record.span.clone()).unwrap_or_default(), record.depth))
         });
     to_review.extend(records(Link::Doubtful));
+    to_review.extend(own.iter().copied().filter(|finding| owners.involves(finding, subject)).map(record_of));
     to_review.extend(with_any(
         calendar_entries(json).into_iter().chain(owners.shared_with(subject).cloned()),
         &own,
@@ -173,6 +173,10 @@ pub fn parts_of<'a>(
         certain: SubjectPart { values: own, content_json: listed(json, &single, &cuts), records_only: true },
         doubtful: SubjectPart { values: others, content_json, records_only: !is_asked_for },
     }
+}
+
+fn record_of(finding: &Finding) -> Excerpt {
+    Excerpt { span: finding.record_span.clone(), depth: finding.depth }
 }
 
 /// Returns what removes credentials, and the values and records that aren't among the subject's `linked` ones.

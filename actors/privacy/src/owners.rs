@@ -80,6 +80,8 @@ impl FindingKey {
 pub(crate) struct Owners {
     values: HashMap<FindingKey, Ownership>,
     records: HashMap<u32, Vec<PrincipalId>>,
+    /// The people in the records that aren't certainly anybody's: a line that mentions her, a row with a buyer and a seller.
+    involved: HashMap<u32, Vec<PrincipalId>>,
     shared: HashMap<u32, shared::Shared>,
     /// Of the records that have only the name of a person whom the session knows.
     named_earlier: HashMap<u32, earlier::Named>,
@@ -153,6 +155,8 @@ impl Owners {
                     subjects.extend(named);
                 }
                 owners.records.insert(party.record, subjects);
+            } else if party.is_main && (party.shape != Shape::People || !party.sides.is_empty()) {
+                owners.involved.insert(party.record, party.identifiers.clone());
             }
         }
         // A chunk of a stream may be one row of a table.
@@ -231,6 +235,11 @@ impl Owners {
             .values()
             .filter(move |shared| shared.subjects.contains(&subject))
             .map(|shared| &shared.span)
+    }
+
+    /// Returns whether the finding's record is at least partly about the subject.
+    pub(crate) fn involves(&self, finding: &Finding, subject: PrincipalId) -> bool {
+        self.involved.get(&finding.record).is_some_and(|people| people.contains(&subject))
     }
 
     /// Returns whom the finding's record is about, with what else it holds; nobody if that isn't clear.

@@ -17,13 +17,14 @@ struct First<'f> {
 type Party = (u32, u32);
 
 /// Makes the values under a prefix a third party's if it has a name and an e-mail address, and the record begins with somebody else
-/// who has an identifier.
+/// who has an identifier. The same goes for an address that is another row's own.
 pub(crate) fn assign(findings: &mut [Finding]) {
     let is_prefixed_address = |finding: &Finding| is_address(finding) && prefix(finding).is_some();
     if !findings.iter().any(is_prefixed_address) {
         return;
     }
-    let parties = second_parties(findings);
+    let mut parties = second_parties(findings);
+    parties.extend(with_others_addresses(findings));
     for finding in findings {
         finding.is_third_party |=
             prefix(finding).is_some_and(|word| parties.contains(&(finding.record, word)));
@@ -54,6 +55,21 @@ fn second_parties(findings: &[Finding]) -> AHashSet<Party> {
     parties
         .filter(|party| named.contains(party) && firsts.get(&party.0).is_some_and(First::is_identified))
         .collect()
+}
+
+/// Returns the prefixes whose address stands under a plain key in another record, in the records that have their own: `deputy_email`.
+fn with_others_addresses(findings: &[Finding]) -> Vec<Party> {
+    let addresses = || findings.iter().filter(|finding| is_address(finding) && !finding.is_third_party);
+    let plain = || addresses().filter(|address| address.qualifier == Qualifier::None);
+    let known: AHashSet<&str> = plain().map(|address| address.value.as_str()).collect();
+    let own: AHashSet<(u32, &str)> =
+        plain().map(|address| (address.record, address.value.as_str())).collect();
+    let has_own: AHashSet<u32> = plain().map(|address| address.record).collect();
+    let is_others = |address: &&Finding| {
+        let value = address.value.as_str();
+        has_own.contains(&address.record) && known.contains(value) && !own.contains(&(address.record, value))
+    };
+    addresses().filter(is_others).filter_map(|address| Some((address.record, prefix(address)?))).collect()
 }
 
 impl<'f> First<'f> {

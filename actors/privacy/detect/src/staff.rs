@@ -15,7 +15,7 @@ use crate::{Detector, Finding, Qualifier, REPEATED, qualifier::hash};
 const WORDS: &str = "therapist|physio|physiotherapist|counsellor|counselor|psychologist|dentist|surgeon|clinician|practitioner|gp|midwife|\
     pharmacist|vet|provider|carer|caregiver|caseworker|keyworker|social|coach|trainer|instructor|tutor|mentor|lecturer|driver|courier|\
     technician|engineer|installer|inspector|cleaner|stylist|guide|landlord|broker|accountant|consultant|attorney|lawyer|solicitor|officer|\
-    handler|adjuster|clerk|cashier|interviewer|coordinator|staff";
+    handler|adjuster|clerk|cashier|interviewer|coordinator|staff|deputy|substitute|hrbp|csm";
 
 /// A row may have no address but theirs, and then goes with that.
 const COMPANIONS: [&str; 9] =

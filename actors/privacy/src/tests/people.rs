@@ -744,3 +744,47 @@ async fn her_further_address_is_hers_also_in_a_row_without_her_name() {
         assert_eq!(fixture.reverses(SESSION, &tokens[0][key]).await, !is_hers, "{key}");
     }
 }
+
+#[tokio::test]
+async fn a_line_that_mentions_only_her_and_a_row_with_two_sides_are_exported_for_review() {
+    let fixture = Fixture::new().await;
+    for (text, hers) in [
+        (
+            format!(
+                "10:11:12 ERROR payment failed for {ADA}\n10:11:13 ERROR refund failed for piet@example.org\n"
+            ),
+            "payment failed",
+        ),
+        (
+            format!("id,note\n1,parcel promised to {ADA}\n2,refund promised to piet@example.org\n"),
+            "parcel promised",
+        ),
+        (
+            format!(
+                "buyer_name,buyer_email,seller_name,seller_email,item\nAda Byron,{ADA},Piet Haverkorn,piet@example.org,lamp\n"
+            ),
+            "lamp",
+        ),
+    ] {
+        let export = fixture.exported(&json!({ "text": text }), ADA, false).await.to_string();
+        assert!(export.contains(hers), "{export}");
+        for his in ["refund", "Haverkorn", "piet@"] {
+            assert!(!export.contains(his), "{his} is in {export}");
+        }
+    }
+}
+
+#[tokio::test]
+async fn her_address_under_a_role_in_a_colleagues_row_is_not_his() {
+    for role in ["deputy", "delegate", "invited_by"] {
+        let fixture = Fixture::new().await;
+        let staff = json!([
+            { "name": "Ada Byron", "email": ADA },
+            { "name": "Piet Haverkorn", "email": "ph7@example.org", format!("{role}_email"): ADA },
+        ]);
+        let tokens = fixture.tokenized(SESSION, &staff).await;
+        assert!(fixture.is_one_person(ADA, ADA).await, "{role}");
+        fixture.erase(ADA).await.unwrap();
+        assert!(fixture.reverses(SESSION, &tokens[1]["name"]).await, "{role}");
+    }
+}
