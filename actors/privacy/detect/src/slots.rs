@@ -60,6 +60,14 @@ impl<'a> Slots<'a> {
             let start = finding.span.start;
             return slot.in_piece_of(self.path(), &self.json[start.saturating_sub(MAX_BEFORE_BYTES)..start]);
         }
+        // A single row of quoted cells doesn't show that it is CSV, in which a backslash escapes nothing.
+        if slot == Slot::DoubleQuoted
+            && finding.depth == 1
+            && is_in(&OLD_TEXTS, finding)
+            && Slot::in_file(self.path()) == Slot::InCell(',')
+        {
+            return Slot::QuotedCell('"');
+        }
         if finding.pointer == "/content" { self.in_column(finding, slot) } else { slot }
     }
 
@@ -74,7 +82,7 @@ impl<'a> Slots<'a> {
         if begins_line && ends_line { Slot::Cell(delimiter) } else { Slot::InCell(delimiter) }
     }
 
-    /// Returns whether a shell or Make would change a value that is written so in a finding's place.
+    /// Returns whether a shell, Make or another reader would change a value that is written so in a finding's place.
     #[must_use]
     pub fn expands(&self, finding: &Finding, written: &str) -> bool {
         let is_new = finding.pointer == "/content" || is_in(&NEW_TEXTS, finding);
@@ -232,6 +240,18 @@ mod tests {
     }
 
     #[test]
+    fn a_quoted_cell_in_an_edits_old_text_keeps_its_backslash() {
+        let piece = "\"CN=<PERSON_0123456789abcdef>,OU=Users,DC=acme\"";
+        let edits = json!([{ "oldText": piece, "newText": piece }]);
+        let json = json!({ "path": "a.csv", "edits": edits }).to_string().into_bytes();
+        let findings = Detector::builtin().scan(&json, &Hints::default()).unwrap();
+        let slots = Slots::new(&json, &findings);
+        let written =
+            Vec::from_iter(findings.iter().filter_map(|token| slots.of(token).write("Kamau\\, Ann")));
+        assert_eq!(written, ["Kamau\\, Ann"; 2]);
+    }
+
+    #[test]
     fn a_dollar_is_expanded_in_a_script_a_here_document_and_a_makefile() {
         for (path, content, written, is_expanded) in [
             ("a.txt", "cat <<EOF\nPW='§'\nEOF\n", "Xy$9p", true),
@@ -242,6 +262,9 @@ mod tests {
             ("db/Makefile", "db:\n\tPW='§' psql\n", "Xy$9p", true),
             ("db/Makefile", "PW = §\n", "Xy$$9p", false),
             ("a.py", "login(\"§\")\n", "Xy$9p", false),
+            ("build.gradle", "def pw = \"§\"\n", "Xy$9p", true),
+            ("build.gradle", "def pw = '§'\n", "Xy$9p", false),
+            ("a.dart", "var pw = '§';\n", "Xy$9p", true),
         ] {
             let content = content.replace('§', "<PASSWORD_0123456789abcdef>");
             let json = json!({ "path": path, "content": content }).to_string().into_bytes();

@@ -129,8 +129,8 @@ fn does_not_fit(token: &str, value: &str, slot: Slot) -> Error {
 }
 
 fn would_expand(token: &str) -> Error {
-    Error::invalid(format!("a shell or Make would change the value of the token {token}"))
-        .remedy("in a script, put the token in single quotes, or quote its here-document's delimiter (<<'EOF'); in a Makefile, read the value from the environment")
+    Error::invalid(format!("the program that reads the file would change the value of the token {token}"))
+        .remedy("in a script, put the token in single quotes, or quote its here-document's delimiter (<<'EOF'); in a Makefile or in Dart, read the value from the environment")
         .detail("token", token)
 }
 

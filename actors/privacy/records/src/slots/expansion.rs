@@ -1,4 +1,4 @@
-//! Finds where a shell or Make would replace a part of a value, whatever quotes the text around it has.
+//! Finds where a shell, Make or a language with interpolation would replace a part of a value, whatever quotes the text around it has.
 
 use std::ops::Range;
 
@@ -10,10 +10,12 @@ pub enum Expansion {
     /// Nobody, as far as is known.
     #[default]
     None,
-    /// A shell, unless the value stands in single quotes.
+    /// A shell or Groovy, unless the value stands in single quotes.
     Script,
     /// A shell, also in single quotes: a here-document whose delimiter has no quotes.
     HereDocument,
+    /// Dart, in any quotes.
+    Dart,
     /// Make, also in single quotes.
     Make,
 }
@@ -24,7 +26,8 @@ impl Expansion {
     pub fn in_file(path: &str) -> Self {
         let name = path.rsplit(['/', '\\']).next().unwrap_or(path);
         match name.rsplit('.').next().unwrap_or(name) {
-            "sh" | "bash" | "zsh" => Self::Script,
+            "sh" | "bash" | "zsh" | "ps1" | "gradle" | "groovy" | "Jenkinsfile" | "kts" => Self::Script,
+            "dart" => Self::Dart,
             "Makefile" | "makefile" | "GNUmakefile" | "mk" => Self::Make,
             _ => Self::None,
         }
@@ -36,7 +39,7 @@ impl Expansion {
         match self {
             Self::None => false,
             Self::Script if !is_outside_single_quotes(slot) => false,
-            Self::Script | Self::HereDocument => {
+            Self::Script | Self::HereDocument | Self::Dart => {
                 written.replace("\\$", "").replace("\\`", "").trim_end_matches('$').contains(['$', '`'])
             }
             Self::Make => written.replace("$$", "").contains('$'),
