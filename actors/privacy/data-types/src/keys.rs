@@ -182,6 +182,12 @@ impl Keys {
     }
 
     fn read_name(&self, key: &[u8]) -> Key<'_> {
+        // Rails posts a date's month and day as `dob(2i)` and `dob(3i)`.
+        if let [date @ .., b'(', b'2' | b'3', b'i', b')'] = key
+            && self.read_normalised(date).rules.first().is_some_and(|rule| rule.row.name == "DATE_OF_BIRTH")
+        {
+            return self.read_words(b"birth day");
+        }
         let key = copies::original(operators::filtered_field(key).unwrap_or(key));
         let decoded = xml_names::decoded(key);
         let key = decoded.as_deref().unwrap_or(key);

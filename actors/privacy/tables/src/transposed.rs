@@ -14,10 +14,10 @@ use super::{
 
 /// Headings of columns that describe fields, as in a manual or a schema.
 #[rustfmt::skip]
-const DESCRIBING_HEADINGS: [&str; 26] = [
+const DESCRIBING_HEADINGS: [&str; 29] = [
     "type", "data type", "data_type", "datatype", "dtype", "description", "meaning", "purpose", "definition", "required", "optional", "null",
     "nullable", "default", "format", "constraints", "validation", "label", "count", "status", "missing", "nulls", "non-null", "distinct", "unique",
-    "filled",
+    "filled", "retention", "classification", "sensitivity",
 ];
 
 /// Headings of columns that have the settings of one system.
@@ -25,6 +25,12 @@ const DESCRIBING_HEADINGS: [&str; 26] = [
 const STAGES: [&str; 12] = ["current", "local", "dev", "development", "test", "qa", "uat", "stage", "staging", "prod", "production", "live"];
 /// Headings of columns beside those that have no settings.
 const REMARKS: [&str; 6] = ["note", "notes", "comment", "comments", "owner", "source"];
+
+/// What a table of permissions has for each field and role.
+#[rustfmt::skip]
+const ACCESS: [&str; 12] = [
+    "view", "edit", "read", "write", "read-only", "read only", "read/write", "masked", "visible", "allow", "deny", "full",
+];
 
 /// The key of a column's own heading. It names no field, so the heading counts only if it is evidently a person's name.
 const HEADING: &str = "heading";
@@ -193,11 +199,12 @@ fn columns_of_data(rows: &[&Row<'_>], width: usize, vocabulary: &dyn Vocabulary)
     for row in rows {
         for (column, text) in row.texts().enumerate().take(width).skip(1) {
             if !shape::is_null(text) {
-                let counts = if shape::is_value(text, vocabulary) && !is_figure(text) {
-                    &mut data
-                } else {
-                    &mut other
-                };
+                let counts =
+                    if shape::is_value(text, vocabulary) && !is_figure(text) && !is_among(&ACCESS, text) {
+                        &mut data
+                    } else {
+                        &mut other
+                    };
                 counts[column] += 1;
             }
         }

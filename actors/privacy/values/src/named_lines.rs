@@ -154,7 +154,7 @@ fn introduces_quote(line: &str) -> bool {
 }
 
 /// Returns what follows the greeting that a text begins with.
-fn after_greeting(text: &str) -> Option<&str> {
+pub(crate) fn after_greeting(text: &str) -> Option<&str> {
     GREETINGS.iter().find_map(|greeting| text.strip_prefix(greeting)?.strip_prefix(' '))
 }
 

@@ -7,19 +7,22 @@ use aesp_records::is_among;
 use crate::{key_words::words, plausible::is_digits};
 
 /// A message has one of these, or one of [`VERBS`].
-const VERDICTS: [&str; 7] = ["required", "invalid", "missing", "mandatory", "expected", "please", "cannot"];
+const VERDICTS: [&str; 9] =
+    ["chars", "characters", "required", "invalid", "missing", "mandatory", "expected", "please", "cannot"];
 /// These count only in lower case, because `Must` and `Too` are surnames.
 const VERBS: [&str; 10] = ["is", "are", "be", "not", "must", "should", "has", "too", "match", "valid"];
 /// A small number after one of these is a limit.
-const BOUNDS: [&str; 11] =
-    ["is", "be", "least", "most", "than", "of", "to", "between", "and", "exceed", "exactly"];
+const BOUNDS: [&str; 15] = [
+    "max", "min", "maximum", "minimum", "is", "be", "least", "most", "than", "of", "to", "between", "and",
+    "exceed", "exactly",
+];
 #[rustfmt::skip]
 const OTHER_WORDS: &[&str] = &[
     "a", "an", "the", "this", "for", "in", "or", "at", "no", "with", "can", "may", "does", "doesn", "isn", "t", "s", "have", "been", "already",
     "only", "more", "less", "fewer", "greater", "longer", "shorter", "equal", "long", "short", "small", "big", "weak", "common", "wrong",
     "incorrect", "blank", "empty", "null", "none", "undefined", "present", "taken", "unique", "exists", "use", "allowed", "included", "reserved",
-    "provided", "received", "filled", "contain", "contains", "enter", "provide", "ensure", "fill", "out", "minimum", "maximum", "length", "size",
-    "format", "type", "pattern", "character", "characters", "letter", "letters", "digit", "digits", "field", "value", "input", "data", "property",
+    "provided", "received", "filled", "contain", "contains", "enter", "provide", "ensure", "fill", "out", "length", "size",
+    "format", "type", "pattern", "character", "letter", "letters", "digit", "digits", "field", "value", "input", "data", "property",
     "list", "string", "number", "integer", "date", "past", "future", "confirmation", "first", "last", "full", "name", "address", "phone", "code",
 ];
 /// The rules of Laravel and of Go's validator that a list of them has at least one of.

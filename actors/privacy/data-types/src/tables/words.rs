@@ -90,7 +90,7 @@ const CERTAIN: &str = "first name|last name|middle name|given name|family name|s
 const HARMLESS: &str = "mem addr|mem address|memory address|base addr|base address|start addr|start address|end addr|end address|\
     virtual address|load address|return addr|bind addr|bind address|listen addr|listen address|line no|line num|line number|\
     cells|alloc cell|new cell|font candidate|font family name|user agent|sns|cps|test pass|tests pass|first pass|second pass|last pass|render pass|compute pass|boarding pass|\
-    high pass|low pass|band pass|proxy pass|fastcgi pass|uwsgi pass|grpc pass|by pass|magic cookie|syn cookie|existing secret|auth0|\
+    high pass|low pass|band pass|proxy pass|fastcgi pass|uwsgi pass|grpc pass|by pass|magic cookie|syn cookie|existing secret|auth0|public key token|\
     time at address|years at address|months at address|time at current address|years at current address|enclaveapi|enum member|struct member|sheet candidate|release candidate|prüfnummer|abrufnummer|aufrufnummer";
 
 /// Adds the words, and then the translations of all words and fields.

@@ -52,7 +52,7 @@ pub(super) fn is_caption(keys: &Keys, key: Key<'_>, name: &str, value: &str, for
         || (rule.row.name == "PHONE_NUMBER" && !key.is_certain && is_amount(value))
         || (form == Form::Literal
             && !rule.data_type.is_secret()
-            && (is_input_mask(value) || is_id_selector(value)))
+            && (is_input_mask(value) || is_id_selector(value) || is_colour(value)))
         || (!rule.data_type.is_secret() && (is_column_number(value) || is_numbered_column(keys, rule, value)))
         || validation::is_rule_list(value)
         || (!holds_secret && validation::is_message(name, value))
@@ -97,6 +97,12 @@ pub(super) fn is_caption(keys: &Keys, key: Key<'_>, name: &str, value: &str, for
         || (is_capitalised_once && is_label(keys, rule, value.trim_end_matches(':')))
         || is_message()
         || (form != Form::Prose && is_hint(name, value))
+}
+
+fn is_colour(value: &str) -> bool {
+    let is_hex =
+        |digits: &str| digits.len() == "rrggbb".len() && digits.bytes().all(|byte| byte.is_ascii_hexdigit());
+    value.strip_prefix('#').is_some_and(|digits| is_hex(digits) && !plausible::is_digits(digits))
 }
 
 /// Returns whether a value is the other word for its half of a name: `first_name: Given`. As a surname, that word is a value.

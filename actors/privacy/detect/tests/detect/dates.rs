@@ -74,3 +74,11 @@ fn a_hidden_date_is_found_with_its_year_before_a_months_name_and_as_sas_prints_i
         assert_eq!(later(&format!("since {date}.")), "since [DATE_OF_BIRTH].");
     }
 }
+
+#[test]
+fn the_parts_that_rails_posts_of_a_date_of_birth_are_found() {
+    check_texts(&[concat!(
+        r#"Parameters: {"user"=>{"date_of_birth(1i)"=>"«DATE_OF_BIRTH 1981»", "date_of_birth(2i)"=>"«DATE_OF_BIRTH 4»", "#,
+        r#""date_of_birth(3i)"=>"«DATE_OF_BIRTH 19»", "starts_on(2i)"=>"5"}}"#,
+    )]);
+}

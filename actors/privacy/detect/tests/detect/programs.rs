@@ -464,3 +464,11 @@ fn a_new_user_of_django_has_a_password() {
         "User.objects.create_user(\"bob\", \"«EMAIL_ADDRESS bob@example.org»\", \"«PASSWORD Vq7mKd29xTz4»\")",
     ]);
 }
+
+#[test]
+fn a_named_argument_after_an_arrow_is_a_value() {
+    check_texts(&[
+        "CALL add_customer(last_name => '«PERSON Adeyemi»', dob => '«DATE_OF_BIRTH 1981-04-19»');",
+        "BEGIN\n  create_user(p_name => 'app',\n     p_password  => '«PASSWORD Zx9kLm2q»');\nEND;",
+    ]);
+}

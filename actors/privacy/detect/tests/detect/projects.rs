@@ -217,3 +217,16 @@ fn the_secrets_of_a_deployment_are_found_and_their_names_are_not() {
         "SELECT * FROM users WHERE first_name LIKE '«PERSON %Sunniva%»' OR last_name LIKE '%LastName%';",
     ]);
 }
+
+#[test]
+fn lock_files_manifests_and_tables_about_fields_have_no_findings() {
+    check_texts(&[
+        "<assemblyIdentity name=\"Newtonsoft.Json\" publicKeyToken=\"30ad4fe6b2a6aeed\" culture=\"neutral\" />",
+        "dependencies:\n  '@inquirer/password': 4.0.2(@types/node@22.10.1)\n",
+        "dependencies:\n  \"@octokit/auth-token\": \"npm:^5.0.0\"\n  \"@types/passport\": \"npm:^1.0.17\"\n",
+        "const colors = { phone: \"#25D366\" };",
+        "const errors = { lastName: \"Max 50 chars\" };",
+        "| Field | Owner | Retention |\n|---|---|---|\n| last_name | Sales | 2 years |\n| phone | Support | 90 days |",
+        "field,Admin,Support,Agent\nlast_name,Edit,View,Masked\ndate_of_birth,Edit,View,Masked\nemail,Edit,Edit,View",
+    ]);
+}

@@ -74,3 +74,11 @@ fn an_amount_may_have_several_commas() {
         "amount,last_name,dob\n900.00,«PERSON Trewin»,«DATE_OF_BIRTH 1961-04-03»\n1,200,000.10,«PERSON Carlyon»,«DATE_OF_BIRTH 1975-12-11»\n",
     ]);
 }
+
+#[test]
+fn an_address_of_two_lines_needs_no_number_to_keep_the_later_keys() {
+    check_texts(&[
+        "id|last_name|street|dob\n1|«PERSON Rashid»|«LOCATION Rose Cottage\nChurch End»|«DATE_OF_BIRTH 1974-02-13»\n\
+         2|«PERSON Kamau»|«LOCATION 9 Ash Rd»|«DATE_OF_BIRTH 1981-02-04»\n",
+    ]);
+}

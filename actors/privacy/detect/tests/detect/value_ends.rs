@@ -109,3 +109,22 @@ fn an_address_goes_on_past_the_signs_before_its_numbers() {
         "Address: «LOCATION 12 Elm St»  Order No: 4411",
     ]);
 }
+
+#[test]
+fn a_number_in_a_query_ends_before_the_status() {
+    check_texts(&[
+        "GET /api/lookup?phone=«PHONE_NUMBER %2B447911135204» 404 1.1 ms",
+        "GET /api/lookup?phone=«PHONE_NUMBER 020%207946%200958» 404 1.1 ms",
+        "GET /api/lookup?passport=«PASSPORT_NUMBER X1234567» 200 1.1 ms",
+    ]);
+}
+
+#[test]
+fn a_greeting_is_no_part_of_a_name_above_an_address() {
+    check_texts(&["Dear «PERSON Sarah Jones»,\n«LOCATION 12 Fore St»"]);
+}
+
+#[test]
+fn a_setting_that_begins_with_quoted_words_goes_on_after_them() {
+    check_texts(&["last_name = «PERSON Kamau»\nstreet = «LOCATION \"The Barn\", Hill Farm»\n"]);
+}

@@ -364,7 +364,7 @@ impl<'t, 'r> Reader<'t, 'r> {
         context: Context,
     ) -> Option<Value<'static>> {
         let text = statement.text;
-        let Some(quoted) = Quoted::at(text, head.value) else {
+        let Some(quoted) = Quoted::at(text, head.value).filter(|quoted| !quoted.begins_phrase(text)) else {
             self.scan(head.value..text.len());
             return entries::value(statement, head, context);
         };

@@ -55,6 +55,14 @@ impl Quoted {
         self.end > self.inside.end
     }
 
+    /// Returns whether its line goes on with capitalised words, so that the quotes are a part of the value: `"The Barn", Hill Farm`.
+    pub(super) fn begins_phrase(&self, line: &str) -> bool {
+        let Some(rest) = line[self.end..].strip_prefix(", ") else { return false };
+        rest.starts_with(char::is_uppercase)
+            && rest.contains(' ')
+            && rest.chars().all(|sign| sign.is_alphanumeric() || " ,.-".contains(sign))
+    }
+
     /// Returns the value that goes on over the next lines of a text, if its closing quote ends one of them.
     pub(super) fn continued(&self, text: &str) -> Option<Self> {
         if !self.quote.starts_with(['"', '\'']) {

@@ -23,7 +23,9 @@ impl<'d> Scan<'d, '_> {
         let digit = after.iter().position(u8::is_ascii_digit);
         if let Some(gap) = digit.map(|digit| &after[..digit]).filter(|gap| !leaves_phrase(gap)) {
             let window = &bytes[end..bytes.len().min(end + gap.len() + IDENTIFIER_BYTES)];
-            let window = &window[..run_end(window, 0, |byte| !is_joined || byte != b'_')];
+            let is_in_query = matches!(bytes[..start], [.., b'?' | b'&']) && after.starts_with(b"=");
+            let ends_value = |byte| (is_joined && byte == b'_') || (is_in_query && byte == b' ');
+            let window = &window[..run_end(window, 0, |byte| !ends_value(byte))];
             let found = rule.shape().find_iter(window).find(|found| found.end() > gap.len());
             if let Some(found) = found.filter(|found| found.start() <= gap.len())
                 && let Some(to) = self.checked(rule, rule.shape(), end + found.start(), end + found.end())

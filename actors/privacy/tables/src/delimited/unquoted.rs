@@ -47,7 +47,10 @@ impl Model {
     fn differs(&self, column: usize, cell: &Cell<'_>) -> usize {
         let sort = Sort::of(cell.text());
         let expected = self.sorts[column];
-        let is_free_text = self.free[column] && matches!(expected, Sort::Words | Sort::Mixed);
+        let is_text = |sort: Sort| matches!(sort, Sort::Words | Sort::Mixed);
+        // One address has a house's number, and another only its name.
+        let has_lines = is_text(sort) && cell.text().contains('\n');
+        let is_free_text = (self.free[column] || has_lines) && is_text(expected);
         usize::from(!is_free_text && sort != expected && sort != Sort::Empty && expected != Sort::Empty)
     }
 

@@ -57,6 +57,7 @@ pub fn password(value: &str) -> bool {
 
 /// Returns whether a value is what a manifest asks of a package such as `generate-password`: `^1.7.1`, `>=2.0 <3`, `workspace:*`.
 pub fn is_version_range(value: &str) -> bool {
+    let value = without_lock_notes(value);
     let most_digits = if value.starts_with(['^', '~', '<', '>']) { 3 } else { 2 };
     let is_number = |part: &str| {
         matches!(part, "x" | "*")
@@ -74,9 +75,19 @@ pub fn is_version_range(value: &str) -> bool {
     is_range || value == "latest" || value.starts_with("workspace:")
 }
 
+/// Returns a version without Yarn's protocol before it, or pnpm's peers after it: `npm:^5.0.0`, `4.0.2(@types/node@22.10.1)`.
+fn without_lock_notes(value: &str) -> &str {
+    let value = value.strip_prefix("npm:").unwrap_or(value);
+    if !value.ends_with(')') {
+        return value;
+    }
+    value.split_once('(').filter(|(_, peers)| peers.contains('@')).map_or(value, |(version, _)| version)
+}
+
 /// Returns whether a value is a version or a range whose numbers are too few for a phone number or an identifier: `0.3.5`, `v12.4.2`.
 pub fn is_package_version(value: &str) -> bool {
     const MAX_DIGITS: usize = 5;
+    let value = without_lock_notes(value);
     let value = value.strip_prefix(['v', '!']).unwrap_or(value);
     let bounds = value.trim_start_matches(['^', '~', '<', '>', '=', ' ']);
     if !bounds.starts_with(|first: char| first.is_ascii_digit()) {

@@ -7,8 +7,12 @@ use regex::bytes::Regex;
 
 use super::{MAX_BYTES, TOWN, ends_with_house, is_address, is_house, leading_address, may_be_line};
 use crate::{
-    checksums::digits, given_names, margins, named_lines::is_closing, names, patterns::ascii, places,
-    plausible,
+    checksums::digits,
+    given_names, margins,
+    named_lines::{self, is_closing},
+    names,
+    patterns::ascii,
+    places, plausible,
 };
 
 const MAX_BLOCK_LINES: usize = 6;
@@ -190,6 +194,7 @@ pub fn addressed_blocks(text: &str) -> Vec<AddressedBlock> {
         // An indented `#` begins a comment.
         let is_heading = content.starts_with('#') && !line.starts_with("  ");
         let indented = if is_heading { content.trim_start_matches(['#', ' ']) } else { content };
+        let indented = named_lines::after_greeting(indented).unwrap_or(indented);
         let name = first_column(&indented[..indented.floor_char_boundary(MAX_BYTES)])
             .trim_ascii_end()
             .trim_end_matches([',', '\\']);

@@ -101,7 +101,16 @@ impl<'t> Clause<'t> {
     pub(super) fn sign(&mut self, sign: &str, language: Language, knows: impl Fn(&str) -> bool) {
         match sign {
             "=" | ":=" | "<-" | "||=" | "??=" => self.assign(self.declared.or(self.name)),
-            "=>" if self.is_quoted || language == Language::Php => self.assign(self.name),
+            "=>" if self.is_quoted || matches!(language, Language::Php | Language::Sql) => {
+                self.assign(self.name)
+            }
+            // A named argument of SQL or Perl. The arm of a match has a constant or `case` there.
+            "=>" if language != Language::Rust
+                && self.length == 1
+                && self.name.is_some_and(is_snake_case) =>
+            {
+                self.assign(self.name)
+            }
             // A property of C#.
             "=>" if self.receiver == Some("string") => self.assign(self.name),
             "==" | "===" | "!=" | "!==" | "<>" => self.expect(self.name),
@@ -133,4 +142,8 @@ impl<'t> Clause<'t> {
         self.assigned = key;
         self.expect(key);
     }
+}
+
+fn is_snake_case(name: &str) -> bool {
+    name.bytes().all(|byte| byte.is_ascii_lowercase() || byte.is_ascii_digit() || byte == b'_')
 }
