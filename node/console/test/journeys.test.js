@@ -65,7 +65,8 @@ test("a privacy officer reads the inventory and answers a subject", async (t) =>
   await user.looksAt(HOSTILE);
   assert.equal(JSON.parse(await user.saved(() => user.act("Export"))).consents[0].purpose, "newsletter");
   await user.act("Record a request", { Subject: HOSTILE, "Asks for": "an er" });
-  writeFileSync(`${cluster.folder}/erased.json`, await user.saved(() => user.act("Erase")));
+  const certificate = await user.saved(() => user.act("Erase", {}, { result: "No stored call had this identifier" }));
+  writeFileSync(`${cluster.folder}/erased.json`, certificate);
   await cluster.aesp("privacy", "verify", "erased.json");
 });
 
