@@ -1,6 +1,9 @@
 //! Reads the condition around an identifier: `email = …` asks for that person, and `manager_email = …` or `email <> …` for others.
 
+use std::sync::LazyLock;
+
 use aesp_detect::{Finding, names_people, names_third_party};
+use regex::Regex;
 
 /// How much text is read on each side of an identifier.
 const WINDOW_BYTES: usize = 2_048;
@@ -13,6 +16,20 @@ const NEGATIONS: [&str; 9] =
     ["not", "ne", "neq", "nin", "not_in", "not_equals", "exclude", "except", "without"];
 /// Roles that make a field somebody else's, beside those that the detector knows.
 const ROLES: [&str; 8] = ["boss", "parent", "mentor", "sponsor", "partner", "referral", "inviter", "coach"];
+
+/// What the tables hold whose rows are one person's, or nobody's. Any other table may have people: `pupils`, `dependents`.
+#[rustfmt::skip]
+const BELONGINGS: [&str; 28] = [
+    "order", "invoice", "payment", "transaction", "subscription", "ticket", "booking", "shipment", "item", "line", "detail", "product", "plan",
+    "address", "phone", "email", "card", "account", "profile", "note", "session", "event", "department", "role", "country", "city", "category",
+    "status",
+];
+
+/// The tables after `FROM` or `JOIN`, with their aliases and the commas between them.
+static TABLES: LazyLock<Regex> = LazyLock::new(|| {
+    Regex::new(r#"(?i)\b(?:from|join)\s+((?:[\w."`]+(?:\s+(?:as\s+)?\w+)?\s*,\s*)*[\w."`]+)"#)
+        .expect("the pattern is valid")
+});
 
 /// Returns whether a document selects by a finding's person, and not by somebody's relation to that person.
 pub(super) fn selects_own(json: &[u8], finding: &Finding) -> bool {
@@ -56,14 +73,20 @@ fn is_plain_query(before: &str, after: &str) -> bool {
     !(is_negated || is_widened || follows_role || differs_from_subquery(before))
 }
 
-/// Returns whether a query joins two tables of people, so that a row may have the columns of two persons.
+/// Returns whether a query reads two tables that may have people, so that a row may have the columns of two persons.
 pub(super) fn joins_people(query: &str) -> bool {
-    let words = words(query);
-    let is_of_people = |pair: &[&str], keyword: &str| {
-        is_one_of(pair[0], &[keyword]) && names_people(pair[1].rsplit('.').next().unwrap_or_default())
-    };
-    let count = |keyword: &str| words.windows(2).filter(|pair| is_of_people(pair, keyword)).count();
-    count("join") + count("from").min(1) > 1
+    let lists = TABLES.captures_iter(query).filter_map(|found| found.get(1));
+    let entries = lists.flat_map(|list| list.as_str().split(','));
+    let tables = entries.filter_map(|entry| words(entry).first()?.rsplit('.').next());
+    tables.filter(|table| may_have_people(table)).nth(1).is_some()
+}
+
+fn may_have_people(table: &str) -> bool {
+    let name = table.to_ascii_lowercase();
+    let stem = name.strip_suffix("ies").map(|stem| format!("{stem}y"));
+    let singulars = [Some(name.as_str()), name.strip_suffix('s'), name.strip_suffix("es"), stem.as_deref()];
+    let is_belonging = |singular: &str| BELONGINGS.iter().any(|word| singular.ends_with(word));
+    names_people(table) || !singulars.into_iter().flatten().any(is_belonging)
 }
 
 /// Returns whether a query has a condition such as `id <> (SELECT …`.

@@ -167,8 +167,14 @@ async fn a_row_that_joins_two_tables_of_people_is_reviewed() {
     for (tables, is_certain) in [
         ("Customer c JOIN Employee e ON e.id = c.rep_id", false),
         ("orders o join public.users u on u.id = o.user_id left join staff s on s.id = o.packer", false),
+        ("pupils k JOIN teachers t ON t.id = k.ref", false),
+        ("patients k, staff AS s WHERE s.id = k.ref", false),
+        ("(SELECT dob, (SELECT email FROM staff s WHERE s.id = k.ref) AS email FROM patients k)", false),
         ("customers c JOIN orders o ON o.customer_id = c.id", true),
+        ("customers c, order_items i JOIN addresses a ON a.id = i.address_id ORDER BY 1, 2", true),
     ] {
+        // A new store must not find the task's budget of polls spent.
+        tokio::task::yield_now().await;
         let fixture = Fixture::new().await;
         let mut data = fixture.call(SESSION).await;
         let arguments = json!({ "query": format!("SELECT * FROM {tables}") }).to_string();
