@@ -252,6 +252,19 @@ mod tests {
     }
 
     #[test]
+    fn a_step_of_a_pipeline_and_a_line_of_a_crontab_are_commands() {
+        for content in
+            ["steps:\n  - run: mysql -u root -p§ shop\n", "0 1 * * * mysqldump -u root --password=§ shop\n"]
+        {
+            let json = json!({ "content": content.replace('§', "<PASSWORD_0123456789abcdef>") })
+                .to_string()
+                .into_bytes();
+            let findings = Detector::builtin().scan(&json, &Hints::default()).unwrap();
+            assert_eq!(Slots::new(&json, &findings).of(&findings[0]), Slot::Command, "{content}");
+        }
+    }
+
+    #[test]
     fn a_dollar_is_expanded_in_a_script_a_here_document_and_a_makefile() {
         for (path, content, written, is_expanded) in [
             ("a.txt", "cat <<EOF\nPW='§'\nEOF\n", "Xy$9p", true),
@@ -264,6 +277,8 @@ mod tests {
             ("a.py", "login(\"§\")\n", "Xy$9p", false),
             ("build.gradle", "def pw = \"§\"\n", "Xy$9p", true),
             ("build.gradle", "def pw = '§'\n", "Xy$9p", false),
+            ("Dockerfile", "FROM x\nENV DB_PASSWORD §\n", "Xy$9p", true),
+            ("a.php", "<?php\ndefine(\"DB_PASSWORD\", \"§\");\n", "Xy$9p", true),
             ("a.dart", "var pw = '§';\n", "Xy$9p", true),
         ] {
             let content = content.replace('§', "<PASSWORD_0123456789abcdef>");

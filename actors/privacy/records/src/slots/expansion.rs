@@ -26,7 +26,8 @@ impl Expansion {
     pub fn in_file(path: &str) -> Self {
         let name = path.rsplit(['/', '\\']).next().unwrap_or(path);
         match name.rsplit('.').next().unwrap_or(name) {
-            "sh" | "bash" | "zsh" | "ps1" | "gradle" | "groovy" | "Jenkinsfile" | "kts" => Self::Script,
+            "sh" | "bash" | "zsh" | "ps1" | "gradle" | "groovy" | "Jenkinsfile" | "kts" | "php"
+            | "Dockerfile" => Self::Script,
             "dart" => Self::Dart,
             "Makefile" | "makefile" | "GNUmakefile" | "mk" => Self::Make,
             _ => Self::None,

@@ -4,6 +4,8 @@ use std::ops::Range;
 
 use super::{Gaps, Outer, Slot, json, raw::Prefix, yaml};
 
+/// How many fields a line of a crontab has before its command.
+const CRON_FIELDS: usize = 5;
 /// How far before a value its tag begins at most.
 const TAG_BYTES: usize = 512;
 /// How far a block is indented at most. Each line of a value grows by that much.
@@ -291,7 +293,12 @@ impl<'t> Line<'t> {
 }
 
 fn is_command(line: &str) -> bool {
-    let mut words = line.split_ascii_whitespace().skip_while(|word| matches!(*word, "$" | "RUN"));
+    let words = line.split_ascii_whitespace();
+    let is_time = |field: &&str| field.bytes().all(|byte| byte.is_ascii_digit() || b"*/,-".contains(&byte));
+    let is_crontab = words.clone().take_while(is_time).count() == CRON_FIELDS;
+    let lead =
+        if is_crontab { CRON_FIELDS } else { usize::from(line.trim_ascii_start().starts_with("- run: ")) };
+    let mut words = words.skip(lead).skip_while(|word| matches!(*word, "$" | "RUN" | "run:"));
     let Some(program) = words.next() else { return false };
     let is_program = program
         .starts_with(|first: char| first.is_ascii_lowercase() || matches!(first, '.' | '/'))
