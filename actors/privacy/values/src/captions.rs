@@ -54,12 +54,23 @@ pub fn is_column_type(value: &str) -> bool {
     }
 }
 
-/// Returns whether a value says how its column is sorted or anonymised.
+/// Returns whether a value says how its column is sorted or anonymised, or how a check of it ended.
 #[inline]
 pub fn is_instruction(value: &str) -> bool {
     matches!(
         value,
         "asc" | "desc" | "ASC" | "DESC" | "mask" | "redact" | "drop" | "hash" | "encrypt" | "tokenize"
+    ) || matches!(
+        value,
+        "PASSED"
+            | "FAILED"
+            | "SKIPPED"
+            | "MATCH"
+            | "MISMATCH"
+            | "NO_MATCH"
+            | "Timeout"
+            | "Unauthorized"
+            | "Forbidden"
     ) || is_among(&["ascending", "descending"], value)
         || is_among(&ALGORITHMS, value)
 }

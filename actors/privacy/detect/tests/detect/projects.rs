@@ -230,3 +230,12 @@ fn lock_files_manifests_and_tables_about_fields_have_no_findings() {
         "field,Admin,Support,Agent\nlast_name,Edit,View,Masked\ndate_of_birth,Edit,View,Masked\nemail,Edit,Edit,View",
     ]);
 }
+
+#[test]
+fn the_outcome_of_a_check_is_no_name() {
+    check_texts(&[
+        "test_last_name: FAILED\ntest_login: FAILED\ntest_cart: PASSED\n",
+        "Error reading last_name: Timeout\nerror fetching password: Unauthorized\n",
+        r#"{"checks":{"first_name":"MATCH","last_name":"MISMATCH"}}"#,
+    ]);
+}
