@@ -133,7 +133,7 @@ impl Error {
             code: self.code.into(),
             message: self.message.clone(),
             correlation_id: self.correlation_id.clone().unwrap_or_default(),
-            retry_after_ms: self.retry_after.map_or(0, |d| u64::try_from(d.as_millis()).unwrap_or(u64::MAX)),
+            retry_after_ms: self.retry_after.map_or(0, whole_milliseconds),
             remediation_steps: self.remediation.clone().into_iter().collect(),
             decision_id: self.decision_id.clone().unwrap_or_default(),
             details: self.details.clone().into_iter().collect(),
@@ -289,6 +289,11 @@ impl From<Error> for Status {
     }
 }
 
+/// Rounds a wait up. Rounded down, a client would come back too early, and a wait below a millisecond would read as none.
+fn whole_milliseconds(wait: Duration) -> u64 {
+    u64::try_from(wait.as_nanos().div_ceil(1_000_000)).unwrap_or(u64::MAX)
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;
@@ -307,6 +312,15 @@ mod tests {
         assert_eq!(back.code(), ErrorCode::QuotaExceeded);
         assert_eq!(back.retry_delay(), Some(Duration::from_millis(1500)));
         assert_eq!((back.remediation(), back.told("limit")), (Some("destroy one"), Some("7")));
+    }
+
+    #[test]
+    fn a_wait_is_rounded_up() {
+        for (micros, milliseconds) in [(0, 0), (1, 1), (1_000, 1), (1_001, 2)] {
+            let error = Error::new(ErrorCode::RateLimitExceeded, "too many calls");
+            let details = error.retry_after(Duration::from_micros(micros)).to_details();
+            assert_eq!(details.retry_after_ms, milliseconds);
+        }
     }
 
     #[test]

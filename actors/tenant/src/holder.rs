@@ -209,7 +209,10 @@ impl Holder {
             gate.set_longest(grant.longest);
         }
         self.started |= grant.raised[Limit::Starts] > 0;
-        self.retry_after = grant.retry_after;
+        // The answer about another limit may come before those who were refused have woken.
+        if grant.verdicts[Limit::Starts] != Verdict::Open {
+            self.retry_after = grant.retry_after;
+        }
         if let Some(asked) = self.asked {
             self.resend = (now.saturating_duration_since(asked) * 2).clamp(RESEND, LATEST_RESEND);
         }
