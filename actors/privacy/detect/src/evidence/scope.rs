@@ -93,6 +93,8 @@ pub(crate) struct Scope<'d> {
     pub(super) holds_names: bool,
     /// Whether its name is known to hold no built-in type.
     pub(super) has_plain_name: bool,
+    /// Whether it has a name at all, as the root and a text haven't.
+    has_name: bool,
     has_levels: bool,
     /// Whether it is a field whose value is more than a null.
     pub(super) is_filled: bool,
@@ -140,7 +142,7 @@ impl<'d> Scope<'d> {
 
     /// Returns whether it is a record's member, and neither an entry nor a whole document.
     pub(super) fn is_member(&self) -> bool {
-        self.has_plain_name && self.source == Source::Name && self.position.is_none()
+        self.has_name && self.source == Source::Name && self.position.is_none()
     }
 
     pub(super) fn is_pair_value(&self) -> bool {
@@ -380,6 +382,7 @@ impl<'d> Evidence<'d> {
         }
         scope.uses = name.uses;
         scope.attribute = name.attribute;
+        scope.has_name = true;
         scope.has_plain_name = name.is_plain;
         scope.has_levels = name.has_levels;
         scope.source = outer.source_of(member, scope.key, scope.uses);

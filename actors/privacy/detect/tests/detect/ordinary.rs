@@ -48,6 +48,13 @@ fn findings(detector: &Detector, json: &str) -> Vec<String> {
     findings.iter().map(|finding| format!("{finding:?}")).collect()
 }
 
+#[test]
+fn a_record_under_a_numbered_name_is_judged_alike_with_and_without_the_shortcuts() {
+    let json = r#"[{"address": "stainless steel", "line1": {"data": "Ada Quill", "passwords__admin": "12 Fore St"}}]"#;
+    let builtin = Detector::builtin();
+    assert_eq!(findings(&builtin.with_aliases(&BTreeMap::new()), json), findings(&builtin, json));
+}
+
 proptest! {
     #[test]
     fn passing_members_changes_no_finding(document in document()) {

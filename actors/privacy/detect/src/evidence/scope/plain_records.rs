@@ -66,6 +66,7 @@ impl<'d> Evidence<'d> {
         scope.uses = name.uses;
         scope.attribute = name.attribute;
         scope.column = mixed(outer.column, name.hash);
+        scope.has_name = true;
         scope.has_plain_name = true;
         scope.is_place = name.attribute & HOLDS_PLACES != 0;
         scope.holds_names = name.attribute & HOLDS_NAMES != 0;
