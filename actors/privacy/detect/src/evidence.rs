@@ -245,7 +245,7 @@ impl<'d> Evidence<'d> {
             self.parts.extend(base.parts.into_iter().filter(|part| !known.contains(&part.span)));
         }
         qualifier::assign(self.qualified, findings);
-        parts::assign_records(self.parts, length, self.detector.is_look_up, findings);
+        parts::assign_records(self.parts, &self.fields, length, self.detector.is_look_up, findings);
         let fields = self.layout.rows().chain(self.fields).collect();
         self.layout.assign(findings);
         staff::assign(findings);

@@ -93,6 +93,11 @@ impl Field {
         Self { span, path }
     }
 
+    /// Returns the bytes of its value, unless it is an item or has this path.
+    pub(crate) fn span_of_member_other_than(&self, other: Path) -> Option<Range<usize>> {
+        (self.path.field != 0 && self.path.field != other.field).then(|| self.span.clone())
+    }
+
     /// A row or a cell that says whose it is by an id, of which this is the hash.
     pub(crate) fn with_id(id: u64, span: Range<usize>) -> Self {
         Self { span, path: Path::of_party(id.to_le_bytes().map(u32::from).into_iter().fold(0, mix)) }

@@ -3,6 +3,7 @@
 //! The first pass notes the containers that may be records. Which of them are depends on the findings: a list in a person's record holds her
 //! details, unless its items are other people.
 
+mod mailboxes;
 mod outer_records;
 mod relations;
 mod shared_records;
@@ -11,8 +12,9 @@ use std::{cmp::Reverse, collections::BTreeMap, ops::Range};
 
 use aesp_values::name_variants::is_form_of;
 
+use self::mailboxes::Mailboxes;
 pub(crate) use self::relations::Relation;
-use crate::{Finding, REMEMBERED, REPEATED, TOKEN};
+use crate::{Finding, REMEMBERED, REPEATED, TOKEN, one_person::Field};
 
 /// A longer list is not of one person's addresses or cards.
 const MAX_DETAILS: usize = 16;
@@ -39,6 +41,8 @@ pub(crate) struct Part {
     pub(crate) is_party: bool,
     /// Whether it is outermost in a text.
     pub(crate) is_of_text: bool,
+    /// Whether a reader has found it in a text, as a table's row.
+    pub(crate) is_read: bool,
 }
 
 impl Part {
@@ -53,6 +57,7 @@ impl Part {
             is_cell: false,
             is_party: false,
             is_of_text: true,
+            is_read: false,
         }
     }
 
@@ -62,7 +67,9 @@ impl Part {
 
     /// Returns whether another reading has given the same part.
     fn repeats(&self, other: &Self) -> bool {
-        let is_alike = self.position == other.position
+        // A mailbox in a cell is read with the whole text, and again with its cell.
+        let is_reread = self.is_of_text && other.is_of_text && self.is_record;
+        let is_alike = (self.position == other.position || is_reread)
             && self.is_record == other.is_record
             && self.relation == other.relation;
         self.span == other.span && (other.is_cell || is_alike)
@@ -125,6 +132,8 @@ struct Node<'f> {
     children: usize,
     /// How many of its children are items.
     items: usize,
+    /// How many of those have an e-mail address.
+    addressed_items: usize,
     /// How many of its children are columns, and their findings.
     columns: usize,
     in_columns: usize,
@@ -137,6 +146,13 @@ struct Node<'f> {
     other_names: usize,
     /// Whether somebody whom it names stands in for its own person.
     has_stand_in: bool,
+}
+
+impl Node<'_> {
+    /// Returns whether it lists the answers of one person: each has one value, and one is an e-mail address.
+    fn is_one_form(&self) -> bool {
+        self.part.relation == Relation::Answers && self.findings == self.items && self.addressed_items == 1
+    }
 }
 
 /// Where a node's findings belong.
@@ -160,11 +176,17 @@ enum Tie {
 }
 
 /// Sets the record of each finding. `length` is the input's. The answer to a look-up is about a person, also if it doesn't name her.
-pub(crate) fn assign_records(parts: Vec<Part>, length: usize, is_look_up: bool, findings: &mut [Finding]) {
+pub(crate) fn assign_records(
+    parts: Vec<Part>,
+    fields: &[Field],
+    length: usize,
+    is_look_up: bool,
+    findings: &mut [Finding],
+) {
     if findings.is_empty() {
         return;
     }
-    let mut tree = Tree { nodes: Vec::new(), is_look_up };
+    let mut tree = Tree { nodes: Vec::new(), mailboxes: Mailboxes::new(fields), is_look_up };
     let enclosing = tree.build(parts, length, findings);
     tree.sum();
     let belongings = tree.belongings();
@@ -184,6 +206,7 @@ pub(crate) fn assign_records(parts: Vec<Part>, length: usize, is_look_up: bool, 
 /// A parent comes before its children.
 struct Tree<'f> {
     nodes: Vec<Node<'f>>,
+    mailboxes: Mailboxes<'f>,
     is_look_up: bool,
 }
 
@@ -196,6 +219,7 @@ impl<'f> Tree<'f> {
             findings: 0,
             children: 0,
             items: 0,
+            addressed_items: 0,
             columns: 0,
             in_columns: 0,
             person,
@@ -299,6 +323,7 @@ impl<'f> Tree<'f> {
             parent.findings += findings;
             parent.children += 1;
             parent.items += usize::from(is_item);
+            parent.addressed_items += usize::from(is_item && person.mail.is_some());
             parent.columns += usize::from(is_column);
             parent.in_columns += if is_column { findings } else { 0 };
             if is_own {
@@ -374,6 +399,7 @@ impl<'f> Tree<'f> {
                 node.person.mail.is_some() && node.person.differs_from(record.person, true)
             }
             _ if !is_item => false,
+            _ if list.is_one_form() => false,
             Relation::People => true,
             Relation::Person if !is_sole => true,
             Relation::Detail if list.children > MAX_DETAILS => {
@@ -388,6 +414,7 @@ impl<'f> Tree<'f> {
             Relation::Detail => !has_more,
             // An event may have its person only in a URL or a message, beside details of its own.
             _ if !record.person.is_known && self.is_phrase_of_event(node, outer) => false,
+            _ if outer.head != ROOT && self.mailboxes.is_only_cell(node, record) => false,
             _ => {
                 let may_be_hers = is_sole || is_one_name || is_own_contact;
                 !record.person.is_known || node.person.differs_from(record.person, may_be_hers)

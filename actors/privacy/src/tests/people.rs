@@ -788,3 +788,50 @@ async fn her_address_under_a_role_in_a_colleagues_row_is_not_his() {
         assert!(fixture.reverses(SESSION, &tokens[1]["name"]).await, "{role}");
     }
 }
+
+#[tokio::test]
+async fn a_row_that_has_her_only_as_a_mailbox_is_exported_whole() {
+    let fixture = Fixture::new().await;
+    let data = fixture.call(SESSION).await;
+    let table = format!(
+        "id,email,condition\n1,Ada Byron <{ADA}>,asthma\n2,Piet Haverkorn <piet@example.org>,diabetes\n"
+    );
+    let tickets = json!([
+        { "from": format!("Ada Byron <{ADA}>"), "subject": "asthma" },
+        { "from": "Piet Haverkorn <piet@example.org>", "subject": "diabetes" },
+    ]);
+    let report = format!("id,condition\n1,diabetes\n\nexported by Ada Byron <{ADA}>\n");
+    let report = json!({ "content": [{ "type": "text", "text": report }] });
+    for (document, is_hers) in [(json!({ "text": table }), true), (tickets, true), (report, false)] {
+        let json = document.to_string().into_bytes();
+        let findings = data.detector.scan(&json, &Hints::default()).unwrap();
+        let parts =
+            parts_of(&data.keys, &json, &findings, fixture.subject(ADA).await, false, &LookUp::default());
+        let records = [parts.certain, parts.doubtful].map(|part| part.content_json.unwrap_or_default());
+        let export = String::from_utf8(records.concat()).unwrap();
+        assert!(export.contains("asthma") == is_hers && !export.contains("diabetes"), "{export}");
+    }
+}
+
+#[tokio::test]
+async fn the_columns_below_a_relatives_heading_in_html_are_not_hers() {
+    let fixture = Fixture::new().await;
+    let text = format!(
+        "<table><tr><th colspan=2>Employee</th><th colspan=2>Next of kin</th></tr><tr><th>Name</th><th>Email</th><th>Phone</th>\
+         <th>Address</th></tr><tr><td>Ada Byron</td><td>{ADA}</td><td>{PHONE}</td><td>93 Elm Grove</td></tr></table>"
+    );
+    fixture.tokenized(SESSION, &json!({ "text": text })).await;
+    let values = exported(&fixture, ADA).await;
+    assert!(values.contains(&"Ada Byron".to_owned()) && !values.contains(&PHONE.to_owned()), "{values:?}");
+}
+
+#[tokio::test]
+async fn the_answers_of_one_form_are_erased_together() {
+    let response = |address: &str, phone: &str| json!({ "answers": [{ "type": "email", "email": address }, { "type": "phone_number", "phone_number": phone }] });
+    let fixture = Fixture::new().await;
+    let responses = json!([response(ADA, PHONE), response("piet@example.org", "+44 20 7946 0111")]);
+    let tokens = fixture.tokenized(SESSION, &responses).await;
+    fixture.erase(ADA).await.unwrap();
+    assert!(!fixture.reverses(SESSION, &tokens[0]["answers"][1]["phone_number"]).await);
+    assert!(fixture.reverses(SESSION, &tokens[1]["answers"][1]["phone_number"]).await);
+}

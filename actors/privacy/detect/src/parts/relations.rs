@@ -33,6 +33,8 @@ pub(crate) enum Relation {
     Detail,
     /// `contacts`, which may be her numbers or her friends.
     Contacts,
+    /// `answers`, which may be those of one form or of several people.
+    Answers,
     /// `customer`
     Person,
     /// `customers`
@@ -52,6 +54,8 @@ impl Relation {
             Self::Detail
         } else if is_list && is_contacts(name) {
             Self::Contacts
+        } else if is_list && name.eq_ignore_ascii_case("answers") {
+            Self::Answers
         } else if key.role != Role::Person || is_among(&["contact", "contacts"], name) {
             Self::None
         } else if is_list || Self::is_plural(name) || name.eq_ignore_ascii_case("people") {

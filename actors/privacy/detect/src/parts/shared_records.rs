@@ -14,7 +14,7 @@ pub(super) fn by_party(tree: &Tree<'_>, belongings: &[Belonging]) -> BTreeMap<us
     for (index, node) in tree.nodes.iter().enumerate().skip(ROOT + 1) {
         let has_key = node.part.is_party
             || (node.part.position.is_none()
-                && !matches!(node.part.relation, Relation::None | Relation::Contacts));
+                && !matches!(node.part.relation, Relation::None | Relation::Contacts | Relation::Answers));
         let is_in_list = tree.nodes[node.parent].part.relation == Relation::People;
         if has_key && !is_in_list && belongings[index].head == index && belongings[index].row.is_none() {
             parties.entry(belongings[node.parent].head).or_default().push(index);

@@ -4,7 +4,7 @@ mod heading;
 mod resumed;
 mod spans;
 
-use std::borrow::Cow;
+use std::{borrow::Cow, mem::take};
 
 use aesp_record_model::{Container, Form, Value, headings::undecorated};
 
@@ -281,6 +281,7 @@ impl<'t> Table<'_, 't, '_> {
         let mut end = tree.nodes[top.index].span.end;
         self.writer.open(None, Container::List, tree.nodes[top.index].span.start);
         let mut below = below;
+        let mut is_below_top = true;
         while let Some((row, rest)) = below.split_first() {
             below = rest;
             end = tree.nodes[row.index].span.end;
@@ -290,8 +291,12 @@ impl<'t> Table<'_, 't, '_> {
             }
             if row.is_header() && row.cells.iter().any(|cell| self.is_known(cell)) {
                 self.add_headings(row, &mut headings);
+                if take(&mut is_below_top) {
+                    self.add_groups(top, &mut headings);
+                }
                 continue;
             }
+            is_below_top = false;
             let count = Spans { table: self, headings: &headings }.count_continuing(row, rest);
             self.open_row(row, &headings);
             for continuing in &rest[..count] {
@@ -341,6 +346,19 @@ impl<'t> Table<'_, 't, '_> {
             for heading in &mut headings[cell.column..end] {
                 if is_known || !heading.as_ref().is_some_and(|above| self.writer.knows(above)) {
                     *heading = Some(key.clone());
+                }
+            }
+        }
+    }
+
+    /// Puts a heading that spans several columns before theirs, since it may say whose they are: `Next of kin` above `Phone`.
+    fn add_groups(&self, top: &Row, headings: &mut [Option<Cow<'t, str>>]) {
+        for cell in top.cells.iter().filter(|cell| cell.columns > 1) {
+            let Some(group) = self.key(cell) else { continue };
+            for heading in headings.iter_mut().skip(cell.column).take(cell.columns).flatten() {
+                let joined = format!("{group} {heading}");
+                if *heading != group && self.writer.knows(heading) && self.writer.knows(&joined) {
+                    *heading = joined.into();
                 }
             }
         }

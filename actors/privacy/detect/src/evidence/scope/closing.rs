@@ -139,6 +139,7 @@ impl<'d> Evidence<'d> {
             first: extent.in_input(extent.first),
             position: Some(position),
             is_of_text: outer.is_text,
+            is_read: extent.within.is_some(),
             ..Part::line(span)
         });
     }
@@ -227,6 +228,7 @@ impl<'d> Evidence<'d> {
             is_cell: false,
             is_party,
             is_of_text: outer.is_text,
+            is_read: extent.within.is_some(),
         });
     }
 }
