@@ -18,6 +18,7 @@ pub mod fuzzing;
 mod headed;
 mod leaders;
 mod margin;
+mod named_parameters;
 mod named_rows;
 mod phrases;
 mod printed_strings;

@@ -29,8 +29,8 @@ use self::{
 use crate::{
     bound_arguments,
     code::{self, Language, Passage, Role, Syntax},
-    config, dashes, database_logs, escaped_json, forms, headed, leaders, named_rows, printed_strings, redis,
-    side_by_side, sql_cases, statement_logs,
+    config, dashes, database_logs, escaped_json, forms, headed, leaders, named_parameters, named_rows,
+    printed_strings, redis, side_by_side, sql_cases, statement_logs,
 };
 
 /// How deep texts are read in texts, as in a string in a diff in a code fence. Each level reads its bytes once more.
@@ -52,6 +52,7 @@ pub fn read<'t>(text: &'t str, vocabulary: &dyn Vocabulary) -> Records<'t> {
     escaped::read(text, &mut records);
     blame::authors(input, &mut records);
     statement_logs::read(input, &mut records);
+    named_parameters::read(input, &mut records);
     snapshot::read(input, &mut records);
     word_diff::read(input, &mut records);
     records.include_titles(text);

@@ -153,12 +153,15 @@ fn read_in<'t>(dialect: Dialect, candidate: &Candidate<'t, '_>) -> Option<Table<
 /// Returns whether each row begins with a label that has no heading, as R and pandas may write them.
 fn has_row_names(table: &Table<'_>, header: &str) -> bool {
     let rows = &table.rows;
-    let is_longer = rows.iter().all(|row| row.cells.len() == table.width() + 1 && !row.first().is_empty());
+    let is_longer = rows.iter().all(|row| row.cells.len() == table.width() + 1);
     // A delimiter may also end each row.
     if !is_longer || rows.iter().all(|row| row.texts().last() == Some("")) {
         return false;
     }
     let corner = table.header.first();
+    if rows.iter().any(|row| row.first().is_empty()) {
+        return !corner.is_empty() && rows.iter().all(|row| row.first().is_empty());
+    }
     let is_numbered = rows.iter().all(|row| row.first().parse::<u32>().is_ok());
     let heads_numbers = corner.is_empty()
         || ["id", "no", "nr", "number", "#"].iter().any(|end| corner.to_ascii_lowercase().ends_with(end));

@@ -71,6 +71,8 @@ pub fn is_instruction(value: &str) -> bool {
             | "Timeout"
             | "Unauthorized"
             | "Forbidden"
+            | "Verified"
+            | "Unverified"
     ) || is_among(&["ascending", "descending"], value)
         || is_among(&ALGORITHMS, value)
 }
@@ -124,8 +126,19 @@ pub fn is_selector(value: &str) -> bool {
     })
 }
 
-/// Returns whether a value selects an element by its id: `#last-name`.
-pub fn is_id_selector(value: &str) -> bool {
+/// Returns whether a value is a selector, a parameter of SQL, a pattern or a field of Salesforce: `#last-name`, `@p0`, `[A-Z]+`, `Surname__c`.
+#[inline]
+pub fn is_written_for_program(value: &str) -> bool {
+    match value.as_bytes() {
+        [b'#', ..] => is_id_selector(value),
+        [b'@', b'p', number @ ..] => !number.is_empty() && number.iter().all(u8::is_ascii_digit),
+        [b'^', b'[', _, b'-', ..] | [b'[', b'A' | b'a' | b'0', b'-', b'Z' | b'z' | b'9', ..] => true,
+        [.., b'_', b'_', b'c'] => !value.contains(' '),
+        _ => false,
+    }
+}
+
+fn is_id_selector(value: &str) -> bool {
     let is_in_id = |byte: u8| byte.is_ascii_alphanumeric() || b"-_".contains(&byte);
     value.strip_prefix('#').is_some_and(|id| id.starts_with(char::is_lowercase) && id.bytes().all(is_in_id))
 }

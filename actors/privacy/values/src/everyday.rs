@@ -79,6 +79,11 @@ pub fn is_ordinary_phrase(value: &str) -> bool {
     common >= names.max(1) && !is_stand_in(value)
 }
 
+/// Returns whether a file's name has only everyday words, and no common given name: `Price List`.
+pub fn may_be_title(words: &str) -> bool {
+    words.split(' ').all(|word| is_everyday(word) || is_common_word(word)) && !has_given_name(words)
+}
+
 /// Returns whether a word is a common one that hardly anybody has for a name.
 pub fn is_common_word(word: &str) -> bool {
     static WORDS: LazyLock<Words> = LazyLock::new(|| Words::of(COMMON.split_ascii_whitespace()));

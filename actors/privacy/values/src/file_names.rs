@@ -79,6 +79,10 @@ pub fn is_in_file_name(after: &str) -> bool {
     rest.strip_prefix('.').is_some_and(begins_with_extension)
 }
 
+pub(crate) fn is_extension(text: &str) -> bool {
+    text.bytes().all(|byte| byte.is_ascii_alphanumeric()) && begins_with_extension(text)
+}
+
 fn begins_with_extension(text: &str) -> bool {
     /// Every dot of a text is tried, so extensions are compared as numbers.
     fn packed(extension: &str) -> u32 {

@@ -5,7 +5,7 @@ use std::ops::Range;
 use aesp_records::{is_among, is_particle, is_particle_in_name};
 use unicode_normalization::{UnicodeNormalization, char::is_combining_mark};
 
-use crate::{captions, couples, everyday, given_names, honorifics, places, plausible};
+use crate::{captions, couples, everyday, file_names, given_names, honorifics, places, plausible};
 
 #[rustfmt::skip]
 const TITLES: [&str; 29] = [
@@ -65,7 +65,7 @@ pub fn is_caseless(text: &str) -> bool {
 /// Returns the full name in a value that also has a title, a suffix or a remark: `Dr. Ann Trew Jr. (VIP)`.
 #[must_use]
 pub fn bare(value: &str) -> Option<&str> {
-    let mut name = value.split(['(', '[']).next()?.trim_end();
+    let mut name = before_remark(value);
     while let Some((title, rest)) = name.split_once(' ')
         && is_title(title)
         && rest.contains(|sign: char| sign == ' ' || !sign.is_ascii())
@@ -84,14 +84,35 @@ pub fn bare(value: &str) -> Option<&str> {
 pub fn with_former_name(value: &str) -> &str {
     let remark = value.split_once(['(', '[']).map_or("", |(_, remark)| remark.trim_end_matches([')', ']']));
     let is_name = gives_former_name(remark) || given_names::is_common_full_name(remark);
-    let before_remark = value.split(['(', '[']).next().unwrap_or(value).trim_end();
-    if is_name { value } else { bare(value).unwrap_or(before_remark) }
+    if is_name { value } else { bare(value).unwrap_or_else(|| before_remark(value)) }
+}
+
+/// Leaves out a remark in brackets, and a department or a firm after a full name: `Ann Trew - Finance`.
+fn before_remark(value: &str) -> &str {
+    let name = value.split(['(', '[']).next().unwrap_or(value).trim_end();
+    let is_addition = |(own, addition): &(&str, &str)| own.contains(' ') && places::names_place(addition);
+    name.split_once(" - ").filter(is_addition).map_or(name, |(own, _)| own)
+}
+
+/// Returns the words of a cell that may be a name, without a file's extension, or the job or firm after a common name:
+/// `Ann Trew.pdf`, `Ann Trew:Roof`, `Ann Trew | Acme`.
+#[inline]
+pub fn without_suffix(cell: &str) -> &str {
+    let Some(sign) = memchr::memchr3(b'.', b':', b'|', cell.as_bytes()) else { return cell };
+    let name = cell[..sign].trim_end();
+    let is_suffix = match cell.as_bytes()[sign] {
+        b'.' => name.contains(' ') && file_names::is_extension(&cell[sign + 1..]),
+        _ => given_names::is_common_full_name(name),
+    };
+    if is_suffix { name } else { cell }
 }
 
 /// Returns the words of a name, without its titles. A double name gives its halves too.
 pub fn words(name: &str) -> impl Iterator<Item = &str> {
     let with_halves =
         name.split([' ', ',', '^', '(', ')', '[', ']', '/', '&', '\r', '\n']).flat_map(|word| {
+            // A distinguished name escapes its comma.
+            let word = word.trim_end_matches('\\');
             let halves = word.split('-').filter(move |half| half.len() < word.len() && !is_title(word));
             std::iter::once(word).chain(halves)
         });

@@ -87,9 +87,9 @@ pub(super) static ROWS: &[Row] = &[
     PERSON.at("1 name ").alone(0.9, r"1 NAME (?<v>[^/\r\n\\]{0,64}/[^/\r\n\\]{1,64}/)(?<r>)").examples(&["0 @I1@ INDI\n1 NAME «Ann /Trew/»\n"]),
     // The distinguished name of an entry among a directory's people.
     PERSON.at("cn=").check(ldif::names_person)
-        .alone(0.8, r"(?i:cn)=(?<v>(?:\\, ?|[^,\\\n=]){5,64})(?<r>,)(?: ?(?i:ou)=[^,\n=]+,){0,2} ?(?i:ou=(?:users|people|staff|employees|benutzer|mitarbeiter))\b")
+        .alone(0.8, r"(?i:cn)=(?<v>(?:\\, ?|[^,\\\n=]){5,64})(?<r>,)(?: ?(?i:ou)=[^,\n=]+,){0,2} ?(?i:ou=(?:users|people|staff|employees|benutzer|mitarbeiter|sales|marketing|finance|accounting|hr|it|engineering|support|operations|legal|management))\b")
         .examples(&["dn: cn=«Ortrud Quandel»,ou=people,dc=x", "member: CN=«Tregear\\, Ortrud»,OU=Sales,OU=Users,DC=x", "CN=Domain Admins,OU=Users,DC=x",
-            "CN=Cert Publishers,CN=Users,DC=x", "CN=Ortrud Quandel,OU=Groups,DC=x"]),
+            "Manager : CN=«Oriel Quandt»,OU=Sales,DC=x", "CN=Sales Managers,OU=Sales,DC=x", "CN=Cert Publishers,CN=Users,DC=x", "CN=Ortrud Quandel,OU=Groups,DC=x"]),
     // Active Directory's default container has its built-in groups too.
     PERSON.at("cn=").check(|name| ldif::names_person(name) && given_names::has_given_name(name))
         .alone(0.8, r"(?i:cn)=(?<v>(?:\\, ?|[^,\\\n=]){5,64})(?<r>,) ?(?i:cn=users)\b")

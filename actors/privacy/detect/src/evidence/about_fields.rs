@@ -91,6 +91,7 @@ impl<'d> Evidence<'d> {
             || is_echo(name, leaf.text)
             || is_count(name)
             || is_change(name, leaf.text)
+            || (leaf.written.is_some() && describes_change(name, leaf))
             || (scope.parent.role == Role::Serial && is_measure(key, leaf))
             || (name == "name" && leaf.written.is_some() && names_step(leaf))
             || (leaf.written.is_some() && (is_make_target(name, leaf) || is_substituted(leaf)))
@@ -174,6 +175,23 @@ fn is_change(key: &str, value: &str) -> bool {
     ["Fix ", "Fixed ", "Improve ", "Improved "].iter().any(|verb| key.starts_with(verb))
         && value.starts_with(char::is_lowercase)
         && value.contains(' ')
+}
+
+/// Returns whether a value goes on as a changelog does after a field's name in a bullet: `- Last name: Allow apostrophes`.
+fn describes_change(key: &str, value: &Leaf<'_>) -> bool {
+    const VERBS: [&str; 10] =
+        ["Add", "Allow", "Accept", "Fix", "Remove", "Rename", "Require", "Support", "Trim", "Validate"];
+    let span = value.in_string(0..0);
+    let (before, rest) = value.string().text.split_at(span.start);
+    let Some(words) = VERBS.iter().find_map(|verb| rest.strip_prefix(verb)?.strip_prefix(' ')) else {
+        return false;
+    };
+    let bullet = before.strip_suffix(": ").and_then(|label| label.strip_suffix(key));
+    let is_bullet = bullet.is_some_and(|bullet| bullet.ends_with("- ") || bullet.ends_with("* "));
+    let goes_on = words
+        .trim_start_matches(|sign: char| sign.is_ascii_digit() || sign == ' ')
+        .starts_with(char::is_lowercase);
+    is_bullet && key.starts_with(char::is_uppercase) && goes_on
 }
 
 fn is_column_name(value: &str) -> bool {

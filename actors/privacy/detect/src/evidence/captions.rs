@@ -10,8 +10,8 @@ use aesp_scan::tenant;
 use aesp_values::{
     captions::{
         MAX_CAPTION_BYTES, begins_sentence, is_button, is_column_number, is_column_type, is_command,
-        is_complaint, is_currency, is_footer, is_group, is_hint, is_id_selector, is_input_mask,
-        is_instruction, is_program, is_secret_column, is_selector, is_update_mode, is_widget,
+        is_complaint, is_currency, is_footer, is_group, is_hint, is_input_mask, is_instruction, is_program,
+        is_secret_column, is_selector, is_update_mode, is_widget, is_written_for_program,
         names_kubernetes_secret,
     },
     key_words::words,
@@ -25,11 +25,11 @@ const TOTALS: [&str; 18] = [
 ];
 /// Keys that people are also called.
 const NAMES: [&str; 9] = ["first", "last", "middle", "given", "family", "nimi", "ad", "adi", "nev"];
-/// What directories and databases call their fields for passwords.
+/// What directories, databases and forms call their fields for passwords.
 #[rustfmt::skip]
-const PASSWORD_FIELDS: [&str; 12] = [
+const PASSWORD_FIELDS: [&str; 14] = [
     "userPassword", "user_password", "unicodePwd", "passwordHash", "password_hash", "passwordDigest", "password_digest", "hashedPassword",
-    "hashed_password", "encryptedPassword", "encrypted_password", "passwd",
+    "hashed_password", "encryptedPassword", "encrypted_password", "passwd", "current-password", "new-password",
 ];
 
 /// Returns whether a value only names or describes its key's field. `name` is the key's text.
@@ -52,7 +52,8 @@ pub(super) fn is_caption(keys: &Keys, key: Key<'_>, name: &str, value: &str, for
         || (rule.row.name == "PHONE_NUMBER" && !key.is_certain && is_amount(value))
         || (form == Form::Literal
             && !rule.data_type.is_secret()
-            && (is_input_mask(value) || is_id_selector(value) || is_colour(value)))
+            && (is_input_mask(value) || is_colour(value)))
+        || (!rule.data_type.is_secret() && is_written_for_program(value))
         || (!rule.data_type.is_secret() && (is_column_number(value) || is_numbered_column(keys, rule, value)))
         || validation::is_rule_list(value)
         || (!holds_secret && validation::is_message(name, value))

@@ -270,6 +270,11 @@ impl<'d> Evidence<'d> {
             Some(street) if rule.row.name == "PERSON" => &**street,
             _ => rule,
         };
+        let text = if rule.row.name == "PERSON" { names::without_suffix(leaf.text) } else { leaf.text };
+        let has_suffix = text.len() < leaf.text.len();
+        let mut leaf = *leaf;
+        leaf.text = text;
+        let leaf = &leaf;
         let has_street = || (rule.row.name == "LOCATION" && postal::is_address(leaf.text)).then_some(true);
         // One word in the `name` of a `driver` or a `client` needs more to be a person's.
         let may_be_program = scope.may_be_of_program
@@ -284,6 +289,7 @@ impl<'d> Evidence<'d> {
         if rule.row.name == "PERSON"
             && (things::names_task(leaf.text)
                 || things::names_site(leaf.text)
+                || (has_suffix && everyday::may_be_title(text))
                 || everyday::is_ordinary_phrase(leaf.text))
         {
             return self.doubts.count_phrase(scope.column);

@@ -34,8 +34,8 @@ pub(super) fn of(hidden: Hidden<'_>) -> impl Iterator<Item = &str> {
         if is_whole { hidden.value } else { "" }
     };
     let is_part = move |word: &&str| word.len() < hidden.value.len() && !is_of_sentence(hidden.value, word);
-    let name = if is_firm(whole(PERSON)) { "" } else { whole(PERSON) };
-    let words = names::words(names::with_former_name(name)).filter(is_part);
+    let name = names::with_former_name(whole(PERSON));
+    let words = names::words(if is_firm(name) { "" } else { name }).filter(is_part);
     words.chain(postal::parts(whole("LOCATION")))
 }
 

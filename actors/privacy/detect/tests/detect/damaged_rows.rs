@@ -45,3 +45,10 @@ fn a_table_that_a_cell_only_mentions_takes_no_rows() {
         "<table><tr><th>last_name</th><th>n</th></tr><tr><td>«PERSON Polglase»</td><td>a <table> tag</td></tr><tr><td>«PERSON Nance»</td><td>b</td></tr></table>",
     ]);
 }
+
+#[test]
+fn rows_that_all_begin_with_a_delimiter_keep_their_keys() {
+    check_texts(&[
+        "id,last_name,dob\n,1,«PERSON Kolthoff»,«DATE_OF_BIRTH 1977-03-09»\n,2,«PERSON Okonjo»,«DATE_OF_BIRTH 1990-12-01»\n",
+    ]);
+}

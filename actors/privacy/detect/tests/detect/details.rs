@@ -1263,3 +1263,20 @@ fn a_file_below_its_path_is_read_as_it_is_alone() {
         ]);
     }
 }
+
+#[test]
+fn the_words_of_a_name_stay_hidden_whatever_stood_beside_it() {
+    for first in
+        ["member: CN=Rautio\\, Ilkka,OU=Users,DC=a\n", r#"{"customer_name":"Ilkka Rautio - Finance"}"#]
+    {
+        assert_eq!(after(first)("Rautio called Finance."), "[PERSON] called Finance.", "{first}");
+    }
+}
+
+#[test]
+fn a_name_is_found_without_its_files_extension_or_its_firm() {
+    check_texts(&[
+        r#"[{"name":"«PERSON John Smith».pdf"},{"name":"«PERSON Sarah Jones».pdf"},{"name":"«PERSON Ilkka Rautio».pdf"},{"name":"Price List.pdf"}]"#,
+        "Name,Email\n«PERSON John Smith» | Acme,«EMAIL_ADDRESS a7@example.org»\n",
+    ]);
+}

@@ -239,3 +239,18 @@ fn the_outcome_of_a_check_is_no_name() {
         r#"{"checks":{"first_name":"MATCH","last_name":"MISMATCH"}}"#,
     ]);
 }
+
+#[test]
+fn a_programs_maps_of_fields_have_no_findings() {
+    check_texts(&[
+        "FIELDS = {\"last_name\": \"Last_Name__c\"}\nSELECTORS = {\"first_name\": \"#fname\"}\nPATTERNS = {\"last_name\": \"[A-Z][a-z]+\"}\n\
+         AUTOCOMPLETE = {\"password\": \"current-password\"}\n",
+    ]);
+}
+
+#[test]
+fn a_change_that_follows_a_fields_name_is_no_value() {
+    check_texts(&[
+        "- Last name: Allow apostrophes\n- Password: Require 12 characters\n- Address: Add second line\n",
+    ]);
+}

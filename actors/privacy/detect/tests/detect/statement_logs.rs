@@ -86,3 +86,24 @@ fn the_parameters_in_the_log_of_an_orm_have_their_columns() {
         "10:00:00,1 INFO sqlalchemy.engine.Engine INSERT INTO users (last_name, plan) VALUES (?, ?)\n10:00:00,2 INFO sqlalchemy.engine.Engine [generated in 0.00012s] ('«PERSON Aldercott»', 'Gold')\n",
     ]);
 }
+
+#[test]
+fn laravels_error_has_the_values_of_an_insert_without_quotes() {
+    check_texts(&[
+        "Duplicate entry (Connection: mysql, SQL: insert into `users` (`last_name`, `dob`, `street`, `password`, `plan`) values \
+         («PERSON Rautio», «DATE_OF_BIRTH 1977-03-09», «LOCATION 4 Quarry Lane», «PASSWORD Hunt3r-two», gold))",
+        "SQL: insert into `users` (`last_name`, `dob`) values (?, ?)",
+        "insert into users (last_name, street) values (p_last_name, p_street);",
+    ]);
+}
+
+#[test]
+fn a_named_parameter_has_the_key_of_its_column() {
+    check_texts(&[
+        "exec sp_executesql N'UPDATE Customers SET LastName=@p0, BirthDate=@p1, Tier=@p2',N'@p0 nvarchar(50),@p1 date',\
+         @p0=N'«PERSON O''Rourke»',@p1='«DATE_OF_BIRTH 1977-03-09»',@p2='Gold'",
+        "Executed DbCommand (3ms) [Parameters=[@p0='«DATE_OF_BIRTH 1977-03-09»', @p1='«PERSON Rautio»' (Size = 4000)], CommandType='Text']\n\
+         INSERT INTO [Customers] ([DateOfBirth], [LastName])\nVALUES (@p0, @p1);\n\
+         Executed DbCommand (1ms) [Parameters=[@p0='Truffle', @p1='?']]\nSELECT * FROM [Products] AS [p] WHERE [p].[Flavour] = @p0\n",
+    ]);
+}

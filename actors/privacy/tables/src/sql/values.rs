@@ -23,6 +23,9 @@ const GENERATORS: [&str; 22] = [
 const WITH_LEADING_ARGUMENT: [&str; 5] =
     ["convert", "try_convert", "hashbytes", "encryptbykey", "encryptbypassphrase"];
 
+/// How long the columns, and the values, of a statement in an error are at most.
+const MAX_LOGGED_BYTES: usize = 2_048;
+
 /// Takes the rows in parentheses.
 pub(super) fn rows<'t>(lexer: &mut Lexer<'t>) -> Vec<Row<'t>> {
     let mut rows = Vec::new();
@@ -43,6 +46,9 @@ pub(super) fn rows<'t>(lexer: &mut Lexer<'t>) -> Vec<Row<'t>> {
 /// Takes a row after its opening parenthesis.
 fn row<'t>(lexer: &mut Lexer<'t>) -> Row<'t> {
     let start = lexer.at - 1;
+    if let Some(row) = logged_row(lexer) {
+        return row;
+    }
     let nothing = Cell::plain(Slice::new(lexer.text, start..start));
     let mut cells = Vec::new();
     // A row that was cut off ends where the next begins.
@@ -54,6 +60,30 @@ fn row<'t>(lexer: &mut Lexer<'t>) -> Row<'t> {
         }
     }
     Row { span: start..lexer.at, cells }
+}
+
+/// Takes a row as Laravel puts it into an error, which has its values without quotes: `SQL: insert into … values (Ada, Byron)`.
+fn logged_row<'t>(lexer: &mut Lexer<'t>) -> Option<Row<'t>> {
+    let text = lexer.text;
+    let start = lexer.at - 1;
+    let before = text[..start].strip_suffix(") values ")?;
+    let head = before[before.ceil_char_boundary(before.len().saturating_sub(MAX_LOGGED_BYTES))..]
+        .rsplit('\n')
+        .next()?;
+    let line = text[lexer.at..text.floor_char_boundary(lexer.at + MAX_LOGGED_BYTES)].lines().next()?;
+    let items = &line[..line.find(')').unwrap_or(line.len())];
+    if !head.contains("SQL: insert ") || items.split(", ").any(|item| item.starts_with('\'')) {
+        return None;
+    }
+    let mut cells = Vec::new();
+    let mut at = lexer.at;
+    for item in items.split(", ") {
+        cells.push(Cell::plain(Slice::new(text, at..at + item.len())));
+        at += item.len() + ", ".len();
+    }
+    lexer.at += items.len();
+    lexer.take_sign(b')');
+    Some(Row { span: start..lexer.at, cells })
 }
 
 /// Takes the items after `SELECT` as a row, and those of each `UNION`.
