@@ -118,6 +118,8 @@ struct Person<'a> {
     address: Option<PrincipalId>,
     has_own_address: bool,
     name: NameWords,
+    /// Whether a record that can only be about one person had a name. An invoice has its sender's too.
+    has_own_name: bool,
     birth_year: Option<&'a String>,
     is_readable: bool,
 }
@@ -142,6 +144,7 @@ impl Person<'_> {
             // The answer to a look-up by her address may be about her child.
             self.address.is_some()
                 && other.address.is_some()
+                && (is_of_other_age || (self.has_own_name && other.has_own_name))
                 && self.name.is_other_person(&other.name, !is_of_other_age)
         } else if self.name.is_full() && other.name.is_full() {
             self.name.differs_from(&other.name)
@@ -195,8 +198,9 @@ pub async fn check_one_person(
         return Ok(());
     }
     let message = "this identifier is in records with different names or e-mail addresses, so several people seem to share it";
+    let other = if named.contains('@') { "phone number" } else { "e-mail address" };
     Err(Error::new(ErrorCode::StateConflict, message).remedy(format!(
-        "name the person by an identifier that is theirs alone, such as their own e-mail address; if these are spellings of one name, or to \
+        "name the person by an identifier that is theirs alone, such as their own {other}; if these are spellings of one name, or to \
          cover all of these records, whoever they are about, give the subject id {subject}"
     )))
 }
@@ -270,6 +274,7 @@ fn are_several_people(records: &Records) -> bool {
             address: if record.has_address { owners.first().copied() } else { None },
             has_own_address: record.has_own_address,
             name: NameWords::of(names),
+            has_own_name: !record.whole_names.is_empty(),
             birth_year: record.only_birth_year(),
             is_readable: record.is_readable,
         });

@@ -11,6 +11,7 @@ mod panels;
 mod passages;
 mod secret_data;
 mod sections;
+mod sides;
 #[cfg(test)]
 #[path = "../tests/unit/read.rs"]
 mod tests;
@@ -208,23 +209,30 @@ fn read_sections<'t>(input: Input<'t, '_>, sections: &[Section], depth: usize, r
 fn read_section<'t>(input: Input<'t, '_>, section: &Section, depth: usize, records: &mut Records<'t>) {
     let part = input.part(section.range.clone());
     let Some(margin) = section.margin else { return read_text(part, section.syntax, depth, records) };
-    let is_data_diff = matches!(margin, Margin::Diff) && !matches!(section.syntax, Some(Syntax::Source(_)));
-    // Read together, an old line and its replacement would pass for two values in a row.
-    let has_sides = matches!(margin, Margin::Diff) && has_both_sides(&part.text[part.start..]);
-    let sides: &[Option<char>] = if has_sides { &[Some('+'), Some('-')] } else { &[None] };
-    for left_out in sides {
-        let excerpt = Excerpt::new(part, margin, *left_out);
+    let is_source = matches!(section.syntax, Some(Syntax::Source(_)));
+    let is_diff = matches!(margin, Margin::Diff);
+    let read_side = |left_out: Option<char>, records: &mut Records<'t>| {
+        let excerpt = Excerpt::new(part, margin, left_out);
         let mut inner = Records::default();
         let side = Input { text: excerpt.text(), start: 0, vocabulary: input.vocabulary };
         read_text(side, section.syntax, depth, &mut inner);
-        if !matches!(section.syntax, Some(Syntax::Source(_))) {
+        if !is_source {
             read_answers(side, &mut inner);
         }
-        if is_data_diff {
+        if is_diff && !is_source {
             secret_data::read(&input.text[input.start..part.start], excerpt.text(), &mut inner);
         }
         excerpt.copy(&inner, records);
+    };
+    if !is_diff || !has_both_sides(&part.text[part.start..]) {
+        return read_side(None, records);
     }
+    // Read together, an old line and its replacement would pass for two values in a row.
+    let mut old = Records::default();
+    let mut new = Records::default();
+    read_side(Some('+'), &mut old);
+    read_side(Some('-'), &mut new);
+    sides::join(&old, &new, records);
 }
 
 /// Returns whether a diff adds and removes lines.

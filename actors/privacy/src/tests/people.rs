@@ -835,3 +835,46 @@ async fn the_answers_of_one_form_are_erased_together() {
     assert!(!fixture.reverses(SESSION, &tokens[0]["answers"][1]["phone_number"]).await);
     assert!(fixture.reverses(SESSION, &tokens[1]["answers"][1]["phone_number"]).await);
 }
+
+#[tokio::test]
+async fn her_record_has_both_sides_of_its_first_or_last_line_and_ends_at_the_next_number() {
+    for (text, hers) in [
+        (
+            format!(
+                "@@ -1,5 +1,5 @@\n-- email: {ADA}\n+- email: new@example.org\n   name: Ada Byron\n - email: piet@example.org\n"
+            ),
+            "Ada Byron",
+        ),
+        (
+            format!(
+                "@@ -1,4 +1,4 @@\n - email: {ADA}\n-  street: 14 Marlow Crescent\n+  street: 3 Kiln Yard\n - email: piet@example.org\n"
+            ),
+            "3 Kiln Yard",
+        ),
+        (
+            format!(
+                "CONTACT_EMAIL_3={ADA}\nCONTACT_DOB_3=1984-03-12\nCONTACT_NAME_4=Piet Haverkorn\nCONTACT_EMAIL_4=piet@example.org\n"
+            ),
+            "1984-03-12",
+        ),
+    ] {
+        let fixture = Fixture::new().await;
+        fixture.tokenized(SESSION, &json!({ "text": text })).await;
+        let values = exported(&fixture, ADA).await;
+        assert!(values.contains(&hers.to_owned()), "{values:?}");
+        assert!(!values.iter().any(|value| value.to_lowercase().contains("piet")), "{values:?}");
+    }
+}
+
+#[tokio::test]
+async fn a_name_that_may_be_a_second_persons_doesnt_show_her_address_to_be_shared() {
+    let fixture = Fixture::new().await;
+    fixture.tokenized(SESSION, &json!({ "name": "Ada Byron", "email": ADA, "phone": PHONE })).await;
+    fixture
+        .tokenized(
+            SESSION,
+            &json!({ "user_email": ADA, "action": "view", "customer_name": "Piet Haverkorn" }),
+        )
+        .await;
+    assert!(fixture.is_one_person(ADA, ADA).await);
+}

@@ -390,10 +390,15 @@ fn counts_on(first: &str, last: &str, key: &str) -> bool {
     fn digits(key: &str) -> impl Iterator<Item = u8> {
         key.bytes().filter(u8::is_ascii_digit)
     }
+    // The first record may be cut, so that the next begins with another key.
+    let has_same_prefix =
+        || first.split_once('_').is_some_and(|(prefix, _)| key.split('_').next() == Some(prefix));
+    let final_number = |key: &str| key.rsplit_once('_')?.1.parse::<u32>().ok();
+    let has_next_number = || final_number(first).zip(final_number(key)).is_some_and(|(own, next)| own < next);
     // Dotted keys are grouped by their prefixes.
     !key.contains('.')
         && digits(first).next().is_some()
-        && letters(first).eq(letters(key))
+        && (letters(first).eq(letters(key)) || (has_same_prefix() && has_next_number()))
         && digits(first).eq(digits(last))
         && first != last
 }
