@@ -276,6 +276,10 @@ impl<'d> Evidence<'d> {
     }
 
     fn keep(&mut self, leaf: usize, hit: Hit<'d>, value: &str) {
+        // The brace after a statement's semicolon is no second item of a list.
+        if hit.rule == rule_names::KEY && matches!(value, "}" | ")" | "]") {
+            return;
+        }
         if self.translations.has(leaf, &hit, value)
             && !self.detector.is_own(hit.data_type)
             && hit.rule != rule_names::SCHEMA

@@ -76,6 +76,12 @@ impl<'a, 't> Transposed<'a, 't> {
         if headings.is_empty() || headings.iter().any(|heading| describes_fields(heading)) {
             return None;
         }
+        let is_remark = |heading: &str| is_among(&REMARKS, heading) || is_date_of_field(heading);
+        if is_among(&["field", "column", "attribute"], corner)
+            && headings.iter().all(|heading| is_remark(heading))
+        {
+            return None;
+        }
         if table.is_short_form(vocabulary) && margin::width(&table.header, &table.rows) == 0 {
             let is_record = (0..table.width()).map(|column| column == 1).collect();
             return Some(Self { table, is_record, is_headless: true });
@@ -158,6 +164,12 @@ impl<'a, 't> Transposed<'a, 't> {
         }
         records.close_to(depth, span.end);
     }
+}
+
+/// Returns whether a heading says when a field was looked at: `last_checked`.
+fn is_date_of_field(heading: &str) -> bool {
+    let verb = heading.rsplit([' ', '_']).next().unwrap_or(heading);
+    is_among(&["checked", "reviewed", "updated", "modified", "added"], verb)
 }
 
 fn is_default(heading: &str) -> bool {

@@ -54,7 +54,7 @@ pub fn is_column_type(value: &str) -> bool {
     }
 }
 
-/// Returns whether a value says how its column is sorted or anonymised, or how a check of it ended.
+/// Returns whether a value says how its column is sorted or anonymised, how it is classified, or how a check of it ended.
 #[inline]
 pub fn is_instruction(value: &str) -> bool {
     matches!(
@@ -73,6 +73,9 @@ pub fn is_instruction(value: &str) -> bool {
             | "Forbidden"
             | "Verified"
             | "Unverified"
+            | "Confidential"
+            | "Restricted"
+            | "Sensitive"
     ) || is_among(&["ascending", "descending"], value)
         || is_among(&ALGORITHMS, value)
 }
@@ -99,7 +102,9 @@ pub fn is_input_mask(value: &str) -> bool {
     let has_only =
         |text: &str, place: u8| text.bytes().all(|byte| byte == place || b" ()-./+".contains(&byte));
     let national = value.trim_start_matches(|sign: char| sign == '+' || sign.is_ascii_digit());
-    (value.contains("99") && has_only(value, b'9')) || (value.contains("__") && has_only(national, b'_'))
+    (value.contains("99") && has_only(value, b'9'))
+        || (value.contains("000") && value.contains([' ', '-']) && has_only(value, b'0'))
+        || (value.contains("__") && has_only(national, b'_'))
 }
 
 /// Returns whether a value names a column by its number: `col_12`.

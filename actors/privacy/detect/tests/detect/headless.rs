@@ -150,3 +150,10 @@ fn an_address_elsewhere_in_the_text_changes_nothing_in_rows_without_one() {
         ),
     ]);
 }
+
+#[test]
+fn the_row_that_postgresql_refuses_needs_no_identifier() {
+    check_texts(&[
+        "DETAIL:  Failing row contains (7, «PERSON Sarah», «PERSON Jones», null, «DATE_OF_BIRTH 1984-03-12», «LOCATION 14 Marlow Crescent»).",
+    ]);
+}

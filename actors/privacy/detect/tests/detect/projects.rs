@@ -254,3 +254,14 @@ fn a_change_that_follows_a_fields_name_is_no_value() {
         "- Last name: Allow apostrophes\n- Password: Require 12 characters\n- Address: Add second line\n",
     ]);
 }
+
+#[test]
+fn what_a_file_says_about_its_fields_is_no_value() {
+    check_texts(&[
+        "field,last_checked\ndob,2026-11-02\nphone,2026-11-02\n",
+        "field,source\nfirst_name,Salesforce\nlast_name,Salesforce\n",
+        "classification:\n  first_name: Confidential\n  last_name: Confidential\n",
+        "const masks = { phone: '(000) 000-0000', cardNumber: '0000 0000 0000 0000' };",
+        ":root { --address: #123456; }",
+    ]);
+}

@@ -1,6 +1,6 @@
 //! Finds where a text has rows without a header: around its identifiers, and around cells that may be a name or a password.
 
-use std::{ops::Range, sync::LazyLock};
+use std::{cell::LazyCell, ops::Range, sync::LazyLock};
 
 use aesp_decode::{
     classes::Classes,
@@ -154,8 +154,10 @@ fn telling_cells(text: &str) -> Vec<Range<usize>> {
     };
     let is_tight = |at: &usize| bytes.get(at + 1).is_some_and(|next| !next.is_ascii_whitespace());
     let parts_strings = |at: &usize| bytes[..*at].ends_with(b"'") && bytes[*at..].starts_with(b", '");
-    let delimiters =
-        memchr::memchr3_iter(b',', b';', b'\t', bytes).filter(|at| is_tight(at) || parts_strings(at));
+    // PostgreSQL puts a space after each comma of the row that it refuses.
+    let has_failing_row = LazyCell::new(|| text.contains("Failing row contains ("));
+    let delimiters = memchr::memchr3_iter(b',', b';', b'\t', bytes)
+        .filter(|at| is_tight(at) || parts_strings(at) || *has_failing_row);
     let bars = memchr::memchr_iter(b'|', bytes);
     delimiters.chain(bars).filter_map(|at| name_before(at).or_else(|| password_after(at))).collect()
 }
