@@ -3,6 +3,7 @@
 use std::sync::Arc;
 
 use aesp_scan::{Basis, Hit, resolve, rule_names};
+use aesp_values::plausible;
 
 use crate::{Detector, Finding, margins};
 
@@ -73,7 +74,9 @@ pub(crate) fn layered<'d>(
             let end = hit.end.min(cover.end);
             let is_certain = hit.is_certain && (start, end) == (hit.start, hit.end);
             let part = Hit { start, end, is_certain, ..*hit };
-            if counts_beneath(detector, cover, &part) {
+            if counts_beneath(detector, cover, &part)
+                && (hit.basis != Basis::Joined || may_be_column(text, cover, &part))
+            {
                 own.push(part);
             }
         }
@@ -89,6 +92,12 @@ pub(crate) fn layered<'d>(
         }
     }
     all
+}
+
+/// Returns whether a part of a joined value may have a column of a hit's type. A part with a form of its own has no other.
+fn may_be_column(text: &str, cover: &Hit<'_>, hit: &Hit<'_>) -> bool {
+    let may_be_words = hit.data_type.is_secret() || hit.is_location() || hit.data_type.name == "PERSON";
+    cover.basis != Basis::Form && (may_be_words || plausible::has_digit(&text[hit.start..hit.end]))
 }
 
 /// Returns whether a hit says anything that its cover doesn't.
@@ -107,7 +116,8 @@ fn counts_beneath(detector: &Detector, cover: &Hit<'_>, hit: &Hit<'_>) -> bool {
         // A social security number under `tax_id` is both, and a rule may name either.
         let is_other_number =
             hit.data_type.identifies && (hit.basis == Basis::Form || hit.rule == rule_names::KEY);
-        return !hit.is_binary() && (has_other_label || is_graver || is_other_number);
+        return !hit.is_binary()
+            && (hit.basis == Basis::Joined || has_other_label || is_graver || is_other_number);
     }
     // Most addresses spell their owner's name, and are of no use without it.
     let is_word = matches!(hit.basis, Basis::Repeated | Basis::Remembered)

@@ -18,6 +18,8 @@ pub enum Basis {
     Form,
     /// Its key, schema or context. If it is certain, the same value elsewhere in the document is a finding too.
     Surroundings,
+    /// A query has built its value from several columns, and this is the type of one that didn't give the key.
+    Joined,
     /// It equals a certain finding of the same document.
     Repeated,
     /// It was hidden earlier in the session.
@@ -63,6 +65,7 @@ impl<'d> Hit<'d> {
             Basis::Form if data_type.is_secret() => rule_names::PREFIX,
             Basis::Form => rule_names::PATTERN,
             Basis::Surroundings => rule_names::CONTEXT,
+            Basis::Joined => rule_names::KEY,
             Basis::Repeated => REPEATED,
             Basis::Remembered => REMEMBERED,
             Basis::Token | Basis::Mask => rule_names::TOKEN,

@@ -9,7 +9,11 @@ use aesp_decode::{
 use aesp_values::key_words::words;
 
 use super::{Key, Keys, Role};
-use crate::{member_names::Uses, rule::is_among, unusual::needs_digit};
+use crate::{
+    member_names::Uses,
+    rule::{Rule, is_among},
+    unusual::needs_digit,
+};
 
 /// Through how many subqueries a column is followed.
 const MAX_RENAMINGS: usize = 4;
@@ -180,10 +184,42 @@ impl Keys {
     /// Returns the key for a value that has any of these columns.
     fn combined(&self, columns: Vec<String>, is_joined: bool) -> Option<String> {
         let is_joined = is_joined || columns.iter().any(|column| self.differ(column, &columns[0]));
-        let column = columns
-            .into_iter()
-            .min_by_key(|column| distinctness(&self.read_expression(column.as_bytes())))?;
-        Some(if is_joined && !column.contains("||") { format!("\"{column}\"||''") } else { column })
+        let first =
+            columns.iter().min_by_key(|column| distinctness(&self.read_expression(column.as_bytes())))?;
+        if !is_joined {
+            return Some(first.clone());
+        }
+        let quoted = |column: &String| {
+            if column.contains("||") { column.clone() } else { format!("\"{column}\"||''") }
+        };
+        let mut expression = quoted(first);
+        for column in &columns {
+            // Each pass over the aliases comes here again, so only a new type may lengthen it.
+            let known = self.joined_rules(&expression);
+            if self
+                .joined_rules(column)
+                .iter()
+                .any(|rule| known.iter().all(|own| own.data_type != rule.data_type))
+            {
+                expression = format!("{expression}||{}", quoted(column));
+            }
+        }
+        Some(expression)
+    }
+
+    fn joined_rules(&self, expression: &str) -> Vec<&Rule> {
+        let columns = shown_by_heading(expression.as_bytes()).columns;
+        let keys = columns
+            .iter()
+            .map(|column| self.read_name(column.as_bytes()))
+            .chain([self.read_expression(expression.as_bytes())]);
+        keys.filter_map(|key| key.rules.first().map(|rule| &**rule)).collect()
+    }
+
+    /// Returns a rule for each column that a query has joined under a key.
+    #[must_use]
+    pub fn rules_of_columns(&self, key: &str) -> Vec<&Rule> {
+        self.joined_rules(self.aliases.get(&key.to_lowercase()).map_or(key, String::as_str))
     }
 
     fn differ(&self, one: &str, other: &str) -> bool {

@@ -172,6 +172,21 @@ impl<'d> Evidence<'d> {
         }
     }
 
+    /// Gives a value that a query has built from several columns the types of the others too. A rule may mask those and not its own.
+    #[cold]
+    pub(super) fn cover_other_columns(&mut self, scope: &Scope<'d>, key: Key<'d>, leaf: &Leaf<'_>) {
+        let Some(own) = key.rules.first() else { return };
+        let rules = self.detector.rules.keys.rules_of_columns(Self::key_text(&self.labels, scope, leaf));
+        // An e-mail address is found by its form.
+        for rule in rules
+            .into_iter()
+            .filter(|rule| rule.data_type != own.data_type && rule.row.name != "EMAIL_ADDRESS")
+        {
+            let hit = self.placed(leaf, Hit::new(0, leaf.text.len(), &rule.data_type, ODD, Basis::Joined));
+            self.displaced.push((self.leaves, hit));
+        }
+    }
+
     /// Adds the full names that signs set off from remarks: `Mary Jones, mother` and `Mum (Mary Jones)`.
     fn add_full_names(&mut self, text: &str, part: Range<usize>) {
         let mut start = part.start;

@@ -142,6 +142,9 @@ impl<'d> Evidence<'d> {
         if scope.attribute == IN_DEPARTMENT && things::sells_goods(leaf.text) {
             scope.shows |= IN_SHOP;
         }
+        if key.is_joined {
+            self.cover_other_columns(scope, key, leaf);
+        }
         self.declared(scope, leaf);
         if !scope.listed.is_empty() {
             self.below_listed_keys(scope, leaf);

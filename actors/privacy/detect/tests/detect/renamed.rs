@@ -1,5 +1,7 @@
 //! A column that a query renames keeps its type.
 
+use std::collections::BTreeSet;
+
 use aesp_detect::{Detector, Hints};
 
 use crate::marked::{check_marked, mask_with};
@@ -367,4 +369,37 @@ fn a_table_says_what_its_keys_and_numbers_are() {
     check_answer("SELECT code FROM recovery_codes", "[{'code': '«SECRET 8f3k-2m9x»'}]");
     check_answer("SELECT * FROM phone_numbers", "[{'number': '«PHONE_NUMBER 4155550132»'}]");
     check_answer("SELECT * FROM cache", "[{'key': 'k7Qm2Xv9Lr4Tz8Wc1Yb6Nd3H', 'number': '4155550132'}]");
+}
+
+#[test]
+fn a_value_of_several_columns_has_the_type_of_each() {
+    for (query, heading, value, types) in [
+        ("select last_name||' '||cvv r from t", "r", "Kuwana 737", &["PERSON", "CARD_SECURITY_CODE"][..]),
+        (
+            "select last_name||':'||password from t",
+            "last_name||':'||password",
+            "Kuwana:sunshine",
+            &["PERSON", "PASSWORD"],
+        ),
+        ("select last_name||', '||street r from t", "r", "Kuwana, Rose Cottage", &["PERSON", "LOCATION"]),
+        (
+            "select last_name||ssn||password r from t",
+            "r",
+            "Kuwana 536904391 sunshine",
+            &["PERSON", "US_SSN", "PASSWORD"],
+        ),
+        ("select last_name v from t union all select dob from t", "v", "Kuwana", &["PERSON"]),
+    ] {
+        let builtin = Detector::builtin();
+        let detector = builtin.with_aliases(&builtin.aliases_in(query));
+        let rows = serde_json::json!([{ heading: value }]);
+        for json in [
+            rows.to_string(),
+            serde_json::json!({ "text": format!("[{{\"{heading}\": '{value}'}}]") }).to_string(),
+        ] {
+            let findings = aesp_detect::flattened(detector.scan(json.as_bytes(), &Hints::default()).unwrap());
+            let found = BTreeSet::from_iter(findings.iter().map(|finding| finding.data_type.name.as_str()));
+            assert_eq!(found, BTreeSet::from_iter(types.iter().copied()), "{query}: {json}");
+        }
+    }
 }
