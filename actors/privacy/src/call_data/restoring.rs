@@ -75,6 +75,13 @@ impl<'a> Restoring<'a> {
             self.refusal.get_or_insert_with(|| would_expand(&token.value));
             return None;
         }
+        // A header that was folded goes on in an indented line.
+        let has_lines = restored.value.contains('\n')
+            && written().split('\n').skip(1).any(|line| !line.starts_with([' ', '\t']));
+        if has_lines && self.slots.is_in_single_line(token) && !self.slots.is_in_edited_file(token) {
+            self.refusal.get_or_insert_with(|| would_end_line(&token.value));
+            return None;
+        }
         if slot != Slot::Sought
             && let Some(spelled) = spelled
         {
@@ -131,6 +138,12 @@ fn does_not_fit(token: &str, value: &str, slot: Slot) -> Error {
 fn would_expand(token: &str) -> Error {
     Error::invalid(format!("the program that reads the file would change the value of the token {token}"))
         .remedy("in a script, put the token in single quotes, or quote its here-document's delimiter (<<'EOF'); in a Makefile or in Dart, read the value from the environment")
+        .detail("token", token)
+}
+
+fn would_end_line(token: &str) -> Error {
+    Error::invalid(format!("the value of the token {token} has a character that can't be written safely in a comment or a heading"))
+        .remedy("put the token in double quotes, or in a paragraph of its own")
         .detail("token", token)
 }
 

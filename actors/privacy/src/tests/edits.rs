@@ -27,3 +27,20 @@ async fn the_numbers_of_a_list_stay_numbers_in_a_piece_of_their_file() {
         assert_eq!(fixture.write(masked_line).await, line);
     }
 }
+
+#[tokio::test]
+async fn a_value_of_two_lines_is_refused_in_a_comment_and_a_subject() {
+    let fixture = Fixture::new().await;
+    let seen = fixture.read(r#"{"street": "7 Weir Lane\nRipon"}"#, Action::Tokenize).await;
+    let seen = parsed(seen.as_bytes());
+    let street = seen["street"].as_str().unwrap();
+    for line in ["# ship to", "x = 1\n    // ship to", "To: x\nSubject: Parcel for"] {
+        let sent = json!({ "text": format!("{line} {street}\nok\n") }).to_string();
+        let refusal = fixture.restored(SESSION, sent.as_bytes()).await.unwrap_err();
+        assert_eq!(refusal.code(), ErrorCode::InvalidRequest, "{line}");
+    }
+    assert_eq!(
+        fixture.write(&format!("# Parcel\nIt goes to {street} today")).await,
+        "# Parcel\nIt goes to 7 Weir Lane\nRipon today"
+    );
+}

@@ -8,6 +8,11 @@ use super::Slot;
 const MARKUP: [&str; 11] = ["xml", "html", "htm", "xhtml", "svg", "config", "csproj", "plist", "xsd", "xsl", "resx"];
 #[rustfmt::skip]
 const CODE: [&str; 14] = ["py", "js", "mjs", "jsx", "ts", "tsx", "rb", "php", "go", "java", "kt", "cs", "rs", "swift"];
+/// Further files with strings in quotes. Their rows of cells are no strings.
+#[rustfmt::skip]
+const WITH_STRINGS: [&str; 21] = [
+    "sql", "yaml", "yml", "toml", "sh", "bash", "zsh", "ps1", "pl", "lua", "vue", "svelte", "r", "dart", "groovy", "gradle", "tf", "c", "cpp", "h", "scala",
+];
 
 impl Slot {
     /// Returns the slot of a value in a piece that shows no format, by the file's name.
@@ -17,7 +22,16 @@ impl Slot {
             "csv" => Self::InCell(','),
             "tsv" => Self::InCell('\t'),
             "json" | "jsonl" => Self::DoubleQuoted,
-            "xml" | "html" | "htm" => Self::Element,
+            // Only .NET's files of that name are XML.
+            "config"
+                if !is_among(
+                    &["web.config", "app.config"],
+                    path.rsplit(['/', '\\']).next().unwrap_or(path),
+                ) =>
+            {
+                Self::Plain
+            }
+            markup if is_among(&MARKUP, markup) => Self::Element,
             _ => Self::Plain,
         }
     }
@@ -28,7 +42,7 @@ impl Slot {
         let extension = extension(path);
         let is_markup = is_among(&MARKUP, &extension);
         let is_code = is_among(&CODE, &extension);
-        let has_strings = is_code || is_among(&["sql", "yaml", "yml", "toml"], &extension);
+        let has_strings = is_code || is_among(&WITH_STRINGS, &extension);
         match (self, extension.as_str()) {
             (Self::Plain, _) if has_strings && is_in_first_line(before) => Self::Piece,
             (Self::Plain, _) => Self::in_file(path),
