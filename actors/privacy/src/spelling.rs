@@ -219,6 +219,13 @@ fn last_line(before: &[u8]) -> String {
     line[opening.map_or(0, |(at, _)| at + 1)..].to_owned()
 }
 
+/// Returns whether a token stands in a comment, a heading or a mail's subject, which a line break would end.
+pub(crate) fn is_in_single_line(raw: &[u8], token: &Finding) -> bool {
+    let line = last_line(&raw[..token.span.start]);
+    let line = line.trim_start_matches("\\t").trim_start();
+    token.depth == 1 && ["# ", "// ", "-- ", "Subject: "].iter().any(|mark| line.starts_with(mark))
+}
+
 /// Returns whether the last line of a JSON string's text begins like `ADR;TYPE=home:` or `item1.ADR:`.
 fn is_in_card_line(before: &[u8]) -> bool {
     let line = last_line(before);

@@ -82,17 +82,6 @@ impl<'a> Slots<'a> {
         if begins_line && ends_line { Slot::Cell(delimiter) } else { Slot::InCell(delimiter) }
     }
 
-    /// Returns whether a finding stands in a comment, a heading or a mail's subject, which a line break would end.
-    #[must_use]
-    pub fn is_in_single_line(&self, finding: &Finding) -> bool {
-        let start = finding.span.start;
-        let before = String::from_utf8_lossy(&self.json[start.saturating_sub(MAX_BEFORE_BYTES)..start]);
-        let line = before.rsplit("\\n").next().unwrap_or_default();
-        let opening = line.rmatch_indices('"').find(|(at, _)| !line[..*at].ends_with('\\'));
-        let line = line[opening.map_or(0, |(at, _)| at + 1)..].trim_start_matches("\\t").trim_start();
-        finding.depth == 1 && ["# ", "// ", "-- ", "Subject: "].iter().any(|mark| line.starts_with(mark))
-    }
-
     /// Returns whether a shell, Make or another reader would change a value that is written so in a finding's place.
     #[must_use]
     pub fn expands(&self, finding: &Finding, written: &str) -> bool {

@@ -9,7 +9,7 @@ use super::{CallData, Reversed};
 use crate::{
     Direction, Restored,
     report::DETOKENIZE,
-    spelling::{Mail, unindented},
+    spelling::{Mail, is_in_single_line, unindented},
 };
 
 /// How much the values behind tokens may add to a document: as much as arguments may have.
@@ -78,7 +78,7 @@ impl<'a> Restoring<'a> {
         // A header that was folded goes on in an indented line.
         let has_lines = restored.value.contains('\n')
             && written().split('\n').skip(1).any(|line| !line.starts_with([' ', '\t']));
-        if has_lines && self.slots.is_in_single_line(token) && !self.slots.is_in_edited_file(token) {
+        if has_lines && is_in_single_line(self.scanned, token) && !self.slots.is_in_edited_file(token) {
             self.refusal.get_or_insert_with(|| would_end_line(&token.value));
             return None;
         }

@@ -22,15 +22,7 @@ impl Slot {
             "csv" => Self::InCell(','),
             "tsv" => Self::InCell('\t'),
             "json" | "jsonl" => Self::DoubleQuoted,
-            // Only .NET's files of that name are XML.
-            "config"
-                if !is_among(
-                    &["web.config", "app.config"],
-                    path.rsplit(['/', '\\']).next().unwrap_or(path),
-                ) =>
-            {
-                Self::Plain
-            }
+            "config" if !is_dotnet_config(path) => Self::Plain,
             markup if is_among(&MARKUP, markup) => Self::Element,
             _ => Self::Plain,
         }
@@ -58,6 +50,12 @@ impl Slot {
             _ => self,
         }
     }
+}
+
+/// Other files that end in `.config` may not be XML.
+fn is_dotnet_config(path: &str) -> bool {
+    let name = path.rsplit(['/', '\\']).next().unwrap_or(path);
+    is_among(&["web.config", "app.config"], name)
 }
 
 fn extension(path: &str) -> String {
