@@ -1,6 +1,7 @@
 //! Finds the names that a query of SQL gives to its columns: `SELECT c.last_name AS who`.
 
 mod attributes;
+mod members;
 mod tables;
 
 use std::{mem::replace, ops::Range};
@@ -10,7 +11,7 @@ use aesp_records::is_among;
 pub use self::tables::NAME_COLUMNS;
 use self::{attributes::PickedKeys, tables::Tables};
 use crate::{
-    expressions::{MAX_BYTES, OBJECTS, Shown},
+    expressions::{MAX_BYTES, Shown},
     sql_tokens::{Tokens, is_in_name},
 };
 
@@ -86,7 +87,7 @@ impl Item {
             name.eq_ignore_ascii_case("end") || expression.to_ascii_lowercase().ends_with(" collate");
         let is_renamed = has_name
             && !is_own_word
-            && expression.ends_with(|last: char| is_in_name(last) || ")'\"`]".contains(last));
+            && expression.ends_with(|last: char| is_in_name(last) || ")'\"`]}".contains(last));
         let is_column = has_name && (expression.is_empty() || expression.ends_with('.'));
         let source = self.expression.start..if is_renamed { self.expression.end } else { self.last.end };
         let Shown { mut columns, is_joined } = Shown::by(&query[source.clone()]);
@@ -138,41 +139,6 @@ fn declared_names(before: &str) -> Vec<&str> {
     names.map(|name| name.trim().trim_matches(['"', '`', '[', ']'])).collect()
 }
 
-/// Returns the members of the objects that a query builds: `json_object('who', last_name)`.
-fn members_in<'q>(query: &'q str, tables: &Tables<'q>) -> Vec<Alias<'q>> {
-    let mut members = Vec::new();
-    // For each open bracket that builds an object, where its arguments begin.
-    let mut calls: Vec<Option<Vec<usize>>> = Vec::new();
-    let mut previous = "";
-    for token in (Tokens { query, at: 0 }) {
-        let word = &query[token.clone()];
-        if let ("," | ")", Some(Some(starts))) = (word, calls.last_mut()) {
-            if let [.., name, value] = starts[..]
-                && starts.len().is_multiple_of(2)
-                && token.start - name <= MAX_BYTES
-            {
-                let Shown { columns, is_joined } = Shown::by(&query[value..token.start]);
-                members.push(Alias {
-                    name: query[name..value - 1].trim().trim_matches(['\'', '"']),
-                    columns,
-                    tables: tables.of_name(&query[value..token.start], value),
-                    is_stored: false,
-                    is_count: false,
-                    is_joined,
-                });
-            }
-            starts.push(token.end);
-        }
-        match word {
-            "(" => calls.push(is_among(&OBJECTS, previous).then(|| vec![token.end])),
-            ")" => _ = calls.pop(),
-            _ => {}
-        }
-        previous = word;
-    }
-    members
-}
-
 /// Returns the named columns of a query and its subqueries. Any other text has none. Time is linear.
 #[must_use]
 pub fn aliases_in(query: &str) -> Vec<Alias<'_>> {
@@ -184,10 +150,10 @@ pub fn aliases_in(query: &str) -> Vec<Alias<'_>> {
         let word = &query[token.clone()];
         let begins_list = is_among(&OPENERS, word);
         let begins_item = begins_list || (word == "," && open.item.is_some());
-        if begins_item || matches!(word, ")" | ";") || is_among(&CLOSERS, word) {
+        if begins_item || matches!(word, ")" | "}" | ";") || is_among(&CLOSERS, word) {
             aliases.extend(open.end_item(query, &sources));
         }
-        if word == ")" {
+        if matches!(word, ")" | "}") {
             open = outer.pop().unwrap_or_default();
         }
         if let Some(item) = &mut open.item {
@@ -197,7 +163,7 @@ pub fn aliases_in(query: &str) -> Vec<Alias<'_>> {
             open.position = 0;
         }
         match word {
-            "(" => {
+            "(" | "{" => {
                 let names = declared_names(&query[..token.start]);
                 outer.push(replace(
                     &mut open,
@@ -210,7 +176,7 @@ pub fn aliases_in(query: &str) -> Vec<Alias<'_>> {
         }
     }
     aliases.extend(open.end_item(query, &sources));
-    aliases.extend(members_in(query, &sources.tables));
+    aliases.extend(members::members_in(query, &sources.tables));
     aliases
 }
 

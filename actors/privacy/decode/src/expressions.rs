@@ -6,7 +6,8 @@ use aesp_records::{SQL_TYPES, is_among, is_cast};
 
 use crate::sql_tokens::{Tokens, is_in_name};
 
-pub(crate) const MAX_BYTES: usize = 1_024;
+/// A longer expression isn't read.
+pub const MAX_BYTES: usize = 1_024;
 /// The functions by which a heading is known for an expression.
 #[rustfmt::skip]
 const FUNCTIONS: [&str; 56] = [
@@ -18,8 +19,24 @@ const FUNCTIONS: [&str; 56] = [
 ];
 
 /// These give each value a key of its own.
-pub(crate) const OBJECTS: [&str; 4] =
-    ["json_object", "jsonb_object", "json_build_object", "jsonb_build_object"];
+pub(crate) const OBJECTS: [&str; 6] = [
+    "json_object",
+    "jsonb_object",
+    "json_build_object",
+    "jsonb_build_object",
+    "named_struct",
+    "object_construct",
+];
+/// These take a document, and then paths with their values.
+pub(crate) const SETTERS: [&str; 7] = [
+    "json_set",
+    "json_insert",
+    "json_replace",
+    "json_modify",
+    "json_array_append",
+    "jsonb_set",
+    "jsonb_insert",
+];
 /// The brackets after these words show nothing of their columns.
 #[rustfmt::skip]
 const MEASURES: [&str; 33] = [
@@ -27,10 +44,12 @@ const MEASURES: [&str; 33] = [
     "json_type", "json_valid", "json_array_length", "age", "year", "month", "day", "extract", "date_part", "datediff", "date_diff", "timestampdiff",
     "julianday", "regexp_like", "starts_with", "over", "filter", "group", "exists",
 ];
-/// These make one text of their arguments. In an aggregated object, a column may give the members' names as well as their values.
+/// These make one text or one object of their arguments. In such an object, a column may give any member's name or value.
 #[rustfmt::skip]
-const JOINING: [&str; 8] =
-    ["concat", "concat_ws", "printf", "format", "json_group_object", "json_object_agg", "jsonb_object_agg", "json_objectagg"];
+const JOINING: [&str; 12] = [
+    "concat", "concat_ws", "printf", "format", "json_group_object", "json_object_agg", "jsonb_object_agg", "json_objectagg", "row", "struct",
+    "struct_pack", "map",
+];
 const TESTS: [&str; 13] =
     ["=", "<", ">", "~", "is", "like", "ilike", "glob", "regexp", "in", "between", "and", "or"];
 
@@ -104,6 +123,11 @@ impl<'q> Reader<'q> {
             "(" => self.open_brackets(previous),
             ")" => self.close(),
             "," => self.end_argument(),
+            // DuckDB's literal of an object.
+            "{" => self.shown.is_joined |= !self.level.is_hidden,
+            // The sign of a named argument tests nothing.
+            "=" if previous == ":" || next == ">" => {}
+            ">" if previous == "=" => {}
             "||" | "+" => {
                 self.end_operand();
                 self.shown.is_joined |= !self.level.is_hidden && !self.level.is_test;

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use aesp_decode::{
     aliases::{Alias, NAME_COLUMNS, aliases_in, tables_in},
-    expressions::shown_by_heading,
+    expressions::{MAX_BYTES, shown_by_heading},
 };
 use aesp_values::key_words::words;
 
@@ -216,10 +216,14 @@ impl Keys {
         keys.filter_map(|key| key.rules.first().map(|rule| &**rule)).collect()
     }
 
-    /// Returns a rule for each column that a query has joined under a key.
+    /// Returns a rule for each column that a query has joined under a key, or `None` for any other key.
     #[must_use]
-    pub fn rules_of_columns(&self, key: &str) -> Vec<&Rule> {
-        self.joined_rules(self.aliases.get(&key.to_lowercase()).map_or(key, String::as_str))
+    pub fn rules_of_columns(&self, key: &str) -> Option<Vec<&Rule>> {
+        if key.len() > MAX_BYTES {
+            return None;
+        }
+        let expression = self.aliases.get(&key.to_lowercase()).map_or(key, String::as_str);
+        self.read_expression(expression.as_bytes()).is_joined.then(|| self.joined_rules(expression))
     }
 
     fn differ(&self, one: &str, other: &str) -> bool {

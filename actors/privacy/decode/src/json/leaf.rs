@@ -1,6 +1,6 @@
 //! A decoded value, with the way back to its bytes in the input.
 
-use std::ops::Range;
+use std::{iter::successors, ops::Range};
 
 use aesp_records::{Escapes, Form};
 
@@ -135,6 +135,13 @@ impl<'a> Leaf<'a> {
     #[inline]
     pub fn name(&self) -> &'a str {
         if let Some(Step::Name(name)) = self.path.map(|path| path.step) { name } else { "" }
+    }
+
+    /// Returns the names of the members around it, its own first, also outside the strings that hold it.
+    pub fn enclosing_names(&self) -> impl Iterator<Item = &'a str> {
+        let leaves = successors(Some(*self), |leaf| leaf.within.copied());
+        let paths = leaves.flat_map(|leaf| successors(leaf.path, |path| path.parent));
+        paths.filter_map(|path| if let Step::Name(name) = path.step { Some(name) } else { None })
     }
 
     /// JSON is data.

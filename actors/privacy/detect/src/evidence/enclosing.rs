@@ -113,11 +113,11 @@ impl<'d> Enclosing<'d> {
         Self { depth: self.depth + 1, is_part, ..self }
     }
 
-    /// Returns the rule whose form a value has.
-    fn rule_of(self, value: &str) -> Option<&'d Rule> {
+    /// Returns the rule whose form a value has: one of its own, or of the columns that a query has joined.
+    fn rule_of(self, value: &str, columns: Vec<&'d Rule>) -> Option<&'d Rule> {
         let is_text_of = |rule: &Rule| rule.row.shape.is_empty() && (rule.row.check)(value);
-        let rule =
-            self.rules.iter().find(|rule| has_form(rule, value) || (self.is_joined && is_text_of(rule)))?;
+        let mut rules = self.rules.iter().map(|rule| &**rule).chain(columns);
+        let rule = rules.find(|rule| has_form(rule, value) || (self.is_joined && is_text_of(rule)))?;
         let needs_length = rule.row.name == "PHONE_NUMBER" && !self.is_certain;
         (!needs_length || digits(value).len() >= MIN_UNCERTAIN_PHONE_DIGITS).then_some(rule)
     }
@@ -168,11 +168,15 @@ impl<'d> Evidence<'d> {
         if has_own_type || is_code || is_masked(value) {
             return false;
         }
-        if let Some(rule) = field.rule_of(value) {
+        let columns = if field.is_joined { self.joined_rules(scope, leaf) } else { Vec::new() };
+        if let Some(rule) = field.rule_of(value, columns) {
             let start = leaf.text.len() - leaf.text.trim_ascii_start().len();
             let hit =
                 Hit::new(start, start + value.len(), &rule.data_type, BY_KEY - 0.05, Basis::Surroundings);
             self.scratch.push(hit.by(rule_names::KEY));
+            if field.is_joined && !scope.key.is_joined {
+                self.cover_other_columns(scope, rule, leaf);
+            }
             return true;
         }
         let is_part = leaf.form() == Form::Data && field.has_part(value);

@@ -1,6 +1,6 @@
 //! Judges what other findings leave of a value under a certain key or a person's: the name in `Ada Byron 415-555-0132`.
 
-use std::ops::Range;
+use std::{iter::once, ops::Range};
 
 use aesp_data_types::{
     keys::{Key, Keys, Role},
@@ -174,17 +174,20 @@ impl<'d> Evidence<'d> {
 
     /// Gives a value that a query has built from several columns the types of the others too. A rule may mask those and not its own.
     #[cold]
-    pub(super) fn cover_other_columns(&mut self, scope: &Scope<'d>, key: Key<'d>, leaf: &Leaf<'_>) {
-        let Some(own) = key.rules.first() else { return };
-        let rules = self.detector.rules.keys.rules_of_columns(Self::key_text(&self.labels, scope, leaf));
+    pub(super) fn cover_other_columns(&mut self, scope: &Scope<'d>, own: &Rule, leaf: &Leaf<'_>) {
         // An e-mail address is found by its form.
-        for rule in rules
-            .into_iter()
-            .filter(|rule| rule.data_type != own.data_type && rule.row.name != "EMAIL_ADDRESS")
-        {
+        let is_other = |rule: &&Rule| rule.data_type != own.data_type && rule.row.name != "EMAIL_ADDRESS";
+        for rule in self.joined_rules(scope, leaf).into_iter().filter(is_other) {
             let hit = self.placed(leaf, Hit::new(0, leaf.text.len(), &rule.data_type, ODD, Basis::Joined));
             self.displaced.push((self.leaves, hit));
         }
+    }
+
+    /// Returns a rule for each column that a query has joined in a value, or in the list or object around it.
+    pub(super) fn joined_rules(&self, scope: &Scope<'d>, leaf: &Leaf<'_>) -> Vec<&'d Rule> {
+        let keys = &self.detector.rules.keys;
+        let mut names = once(Self::key_text(&self.labels, scope, leaf)).chain(leaf.enclosing_names());
+        names.find_map(|name| keys.rules_of_columns(name)).unwrap_or_default()
     }
 
     /// Adds the full names that signs set off from remarks: `Mary Jones, mother` and `Mum (Mary Jones)`.

@@ -142,8 +142,10 @@ impl<'d> Evidence<'d> {
         if scope.attribute == IN_DEPARTMENT && things::sells_goods(leaf.text) {
             scope.shows |= IN_SHOP;
         }
-        if key.is_joined {
-            self.cover_other_columns(scope, key, leaf);
+        if key.is_joined
+            && let Some(own) = key.rules.first()
+        {
+            self.cover_other_columns(scope, own, leaf);
         }
         self.declared(scope, leaf);
         if !scope.listed.is_empty() {

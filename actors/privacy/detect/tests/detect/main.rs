@@ -9,6 +9,7 @@ mod applications;
 mod awkward_notes;
 mod blobs;
 mod bound_arguments;
+mod built_json;
 mod characters;
 mod clients;
 mod column_lists;
