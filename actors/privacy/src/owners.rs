@@ -42,6 +42,7 @@ use aesp_storage::TenantKeys;
 use aesp_values::mailbox::is_role_address;
 
 pub(crate) use self::{
+    conflicts::{is_one_each, letters},
     covers::covers_crowd,
     earlier::Earlier,
     ownership::{Link, Ownership},
@@ -85,6 +86,8 @@ pub(crate) struct Owners {
     shared: HashMap<u32, shared::Shared>,
     /// Of the records that have only the name of a person whom the session knows.
     named_earlier: HashMap<u32, earlier::Named>,
+    /// The values that may be the end of somebody else's record, whose beginning is cut off.
+    guessed: HashSet<FindingKey>,
     /// The addresses such as `support@`.
     functions: HashSet<PrincipalId>,
     /// The identifiers of the person whom the call looked up.
@@ -111,6 +114,8 @@ impl Owners {
             .filter(|member| is_of_function(member.finding))
             .filter_map(|member| member.identifier)
             .collect();
+        let is_before_person = |finding: &&Finding| !is_address(finding) && !is_name(&finding.data_type.name);
+        owners.guessed = findings.iter().take_while(is_before_person).map(FindingKey::of).collect();
         let mut main: Option<&Party<'_>> = None;
         for party in &parties {
             if party.is_main {
@@ -161,7 +166,7 @@ impl Owners {
         }
         // A chunk of a stream may be one row of a table.
         if !look_up.is_streamed {
-            sole::link(&mut owners.values, raw, &parties);
+            sole::link(&mut owners, raw, &parties);
             leading::link(&mut owners.values, &parties);
             entries::link(&mut owners.values, &parties);
             nested::link(&mut owners.values, &parties);
@@ -185,8 +190,14 @@ impl Owners {
         self.values.get(&FindingKey::of(finding)).cloned().unwrap_or_default()
     }
 
+    /// Returns whether only its place gives a value its owners, so that an earlier result may know better.
+    pub(crate) fn is_guess(&self, finding: &Finding, ownership: &Ownership) -> bool {
+        (ownership.certain == 0 && self.guessed.contains(&FindingKey::of(finding)))
+            || self.is_beside_function(finding, ownership)
+    }
+
     /// Returns whether a value only stands near an address such as `support@`, and has no other owner.
-    pub(crate) fn is_beside_function(&self, finding: &Finding, ownership: &Ownership) -> bool {
+    fn is_beside_function(&self, finding: &Finding, ownership: &Ownership) -> bool {
         let is_function = |owner: &PrincipalId| self.functions.contains(owner);
         let is_doubtful = ownership.certain == 0 && !ownership.owners.is_empty();
         is_doubtful && !finding.data_type.identifies && ownership.owners.iter().all(is_function)

@@ -6,7 +6,11 @@ use aesp_proto::{Error, ErrorCode, PrincipalId, SessionId, TenantId};
 use aesp_storage::{Store, Transaction, encode};
 use aesp_values::places::names_firm;
 
-use crate::{owners::NAME_PARTS, subject::sessions_of, tokens};
+use crate::{
+    owners::{NAME_PARTS, is_one_each, letters},
+    subject::sessions_of,
+    tokens,
+};
 
 /// How many different records are compared, and how many names of each.
 const MAX_COMPARED: usize = 200;
@@ -102,10 +106,12 @@ struct Record {
     /// Whether that is certainly its person's. One in running text may be anybody's.
     has_own_address: bool,
     names: BTreeSet<String>,
-    /// Of the records that can only be about one person, as are the years.
+    /// Of the records that can only be about one person, as are the years and the numbers.
     whole_names: BTreeSet<String>,
     birth_years: BTreeSet<String>,
-    /// Those of the other records.
+    /// The types and values of its national numbers.
+    numbers: BTreeSet<(String, String)>,
+    /// The years of the other records.
     doubtful_years: BTreeSet<String>,
     is_readable: bool,
 }
@@ -186,6 +192,7 @@ pub async fn check_one_person(
                 record.names.extend(part.names);
                 record.whole_names.extend(part.whole_names);
                 record.birth_years.extend(part.birth_years);
+                record.numbers.extend(part.numbers);
                 record.doubtful_years.extend(part.doubtful_years);
             }
             after = next;
@@ -235,6 +242,10 @@ async fn read_records(
         if row.data_type == "DATE_OF_BIRTH" {
             let years = if row.certain > 0 { &mut record.birth_years } else { &mut record.doubtful_years };
             years.extend(value.as_deref().and_then(year_of));
+        } else if row.certain > 0 && is_one_each(&row.data_type) {
+            record
+                .numbers
+                .extend(value.as_deref().map(|number| (row.data_type.clone(), letters(number).collect())));
         }
         if let Some(sealed) = &row.whole_name {
             let name = sealed.open::<String>(tx, tenant, &encode(key)).await?;
@@ -244,15 +255,17 @@ async fn read_records(
     Ok((records, page.next))
 }
 
-/// Relatives may share a surname and an e-mail address, and then only their years of birth tell them apart.
-fn have_other_names_and_years(records: &Records) -> bool {
+/// Relatives may share a surname and an e-mail address, and then only their years of birth or national numbers tell them apart.
+fn have_other_names_and_details(records: &Records) -> bool {
     let years: BTreeSet<&String> = records.values().flat_map(|record| &record.birth_years).collect();
+    let numbers = BTreeSet::from_iter(records.values().flat_map(|record| &record.numbers));
+    let types = BTreeSet::from_iter(numbers.iter().map(|(data_type, _)| data_type));
     let names: BTreeSet<&String> = records.values().flat_map(|record| &record.whole_names).collect();
-    years.len() > 1 && are_names_of_several(names, false)
+    (years.len() > 1 || numbers.len() > types.len()) && are_names_of_several(names, false)
 }
 
 fn are_several_people(records: &Records) -> bool {
-    if have_other_names_and_years(records) {
+    if have_other_names_and_details(records) {
         return true;
     }
     let mut people = Vec::new();

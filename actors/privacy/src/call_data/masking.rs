@@ -140,7 +140,7 @@ impl CallData {
     /// Returns whom a finding concerns. It is also erased with whatever it covers.
     fn ownership(&self, owners: &Owners, finding: &Finding) -> Ownership {
         let mut ownership = self.with_earlier_owners(finding, owners.of(finding));
-        if owners.is_beside_function(finding, &ownership) {
+        if owners.is_guess(finding, &ownership) {
             let earlier = self.with_earlier_owners(finding, Ownership::default());
             earlier.owners.into_iter().for_each(|owner| ownership.add_owner(owner));
         }

@@ -14,13 +14,17 @@ const ONE_EACH: [&str; 29] = [
     "FI_PERSONAL_IDENTITY_CODE", "NO_BIRTH_NUMBER", "IE_PPSN", "CH_AHV", "SG_NRIC_FIN", "CN_RESIDENT_ID", "ZA_ID_NUMBER", "KR_RRN",
 ];
 
+pub(crate) fn is_one_each(data_type: &str) -> bool {
+    ONE_EACH.contains(&data_type)
+}
+
 /// Returns whether there are two different surnames, dates of birth, or national numbers of one type.
 pub(super) fn has_conflict(members: &[Member<'_>]) -> bool {
     let mut firsts = HashMap::<&str, &Finding>::new();
     members.iter().any(|member| {
         let finding = member.finding;
         let name = finding.data_type.name.as_str();
-        if !finding.is_surname && !ONE_EACH.contains(&name) {
+        if !finding.is_surname && !is_one_each(name) {
             return false;
         }
         let first = *firsts.entry(name).or_insert(finding);
@@ -37,6 +41,7 @@ pub(super) fn has_joined_names(members: &[Member<'_>]) -> bool {
     addresses > 1 && names_of(members).into_iter().any(is_joined)
 }
 
-fn letters(value: &str) -> impl Iterator<Item = char> {
+/// Returns what the spellings of a value have in common.
+pub(crate) fn letters(value: &str) -> impl Iterator<Item = char> {
     value.chars().filter(|letter| letter.is_alphanumeric()).flat_map(char::to_lowercase)
 }

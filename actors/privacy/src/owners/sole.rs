@@ -4,12 +4,10 @@ use std::collections::{HashMap, HashSet};
 
 use aesp_detect::{REMEMBERED, TOKEN};
 
-use super::{
-    FindingKey, MAX_OF_ONE, Member, Ownership, Party, Shape, is_address, is_mention, is_of_function,
-};
+use super::{FindingKey, MAX_OF_ONE, Member, Owners, Party, Shape, is_address, is_mention, is_of_function};
 
 /// Makes a document's only subject a doubtful owner of the values in its other records.
-pub(super) fn link(values: &mut HashMap<FindingKey, Ownership>, raw: &[u8], parties: &[Party<'_>]) {
+pub(super) fn link(owners: &mut Owners, raw: &[u8], parties: &[Party<'_>]) {
     let Some(anchor) = only_identifier(raw, parties) else { return };
     let Some(subject) = anchor.identifier else { return };
     let (hers, others): (Vec<_>, Vec<_>) =
@@ -31,7 +29,8 @@ pub(super) fn link(values: &mut HashMap<FindingKey, Ownership>, raw: &[u8], part
     };
     for party in others.into_iter().filter(|party| !party.members.iter().any(differs)) {
         for member in party.members.iter().filter(|member| is_new(member)) {
-            values.entry(FindingKey::of(member.finding)).or_default().add_owner(subject);
+            owners.values.entry(FindingKey::of(member.finding)).or_default().add_owner(subject);
+            owners.guessed.insert(FindingKey::of(member.finding));
         }
     }
 }

@@ -95,3 +95,16 @@ async fn her_iban_in_lower_case_is_erased_with_her() {
     let (left, _) = left_of(later).await;
     assert_eq!(left, ["NO9386011117947", "udo@example.org"]);
 }
+
+#[tokio::test]
+async fn the_end_of_her_record_is_hers_although_the_next_person_follows() {
+    for later in [
+        "  dob: 1981-03-14\n- name: Udo Quennell\n  email: udo@example.com\n",
+        "@@ -4,3 +4,3 @@\n   dob: 1981-03-14\n-  plan: free\n+  plan: gold\n - name: Udo Quennell\n   email: udo@example.com\n",
+        "dob = 1981-03-14\n\n[c2]\nname = Udo Quennell\nemail = udo@example.com\n",
+        "  <dob>1981-03-14</dob>\n</customer>\n<customer>\n  <name>Udo Quennell</name>\n  <email>udo@example.com</email>\n",
+    ] {
+        let his = vec!["Udo Quennell".to_owned(), "udo@example.com".to_owned()];
+        assert_eq!(left_of(later).await, (his, Vec::new()), "{later}");
+    }
+}

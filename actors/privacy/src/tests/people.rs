@@ -878,3 +878,13 @@ async fn a_name_that_may_be_a_second_persons_doesnt_show_her_address_to_be_share
         .await;
     assert!(fixture.is_one_person(ADA, ADA).await);
 }
+
+#[tokio::test]
+async fn a_couple_with_one_address_and_two_national_numbers_are_two_people() {
+    for (second, is_one) in [("Liam Abbot,536-90-4398", false), ("Karen Lowe,536904399", true)] {
+        let fixture = Fixture::new().await;
+        let table = format!("full_name,ssn,email\nKaren Abbot,536-90-4399,{ADA}\n{second},{ADA}\n");
+        fixture.tokenized(SESSION, &json!({ "text": table })).await;
+        assert_eq!(fixture.is_one_person(ADA, ADA).await, is_one, "{second}");
+    }
+}
