@@ -3,6 +3,7 @@
 use std::{collections::HashSet, ops::Range, sync::Arc};
 
 use aesp_decode::{
+    classes::Classes,
     folding::Folded,
     json::{Leaf, Scalar, Visitor, shifted},
     words::{stands_apart, without_zero_fraction},
@@ -77,6 +78,18 @@ impl<'d> Pass<'d> {
     fn has_certain_values(&self) -> bool {
         !self.evidence.respelled.is_empty() || !self.evidence.repeated.is_empty()
     }
+
+    /// Checks quickly whether a certain value may be in a text. Most strings are an id, a status or a link, and have none.
+    #[inline(never)]
+    fn may_find_in(&self, text: &str) -> bool {
+        let classes = Classes::of_value(text.as_bytes());
+        classes.may_have_records()
+            || (classes.has(Classes::OTHER) && memchr::memchr(b'*', text.as_bytes()).is_some())
+            || (text.starts_with(char::is_uppercase) && !classes.has(Classes::DIGIT))
+            || self.evidence.repeated.may_be_in(text)
+            || (text.len() >= self.least_own_bytes
+                && self.own.as_ref().is_some_and(|own| own.may_be_in(text, classes)))
+    }
 }
 
 /// Moves the hits of one leaf.
@@ -96,6 +109,8 @@ pub(crate) struct Locate<'d> {
     /// The pass without the tenant's types.
     base: Option<Pass<'d>>,
     known: &'d Known,
+    /// Whether the session had hidden values when the pass began.
+    remembers: bool,
     /// Whether any value is known, remembered or repeated.
     has_sought_values: bool,
     /// Whether one of them may be a number.
@@ -118,13 +133,15 @@ impl<'d> Locate<'d> {
         let main = Pass::new(evidence);
         let base = base.map(Pass::new);
         let has_certain_values = main.has_certain_values() || base.iter().any(Pass::has_certain_values);
+        let remembers = detector.remembers();
         Self {
             detector,
             main,
             base,
             known,
-            has_sought_values: has_certain_values || !known.lexicon.is_empty() || detector.remembers(),
-            has_sought_digits: detector.remembers()
+            remembers,
+            has_sought_values: has_certain_values || !known.lexicon.is_empty() || remembers,
+            has_sought_digits: remembers
                 || evidence.hits.iter().any(|(_, hit)| hit.data_type.name != "PERSON" && !hit.is_location()),
             leaves: 0,
             counted: Counted::default(),
@@ -360,9 +377,10 @@ impl Visitor for Locate<'_> {
         let (leaves, is_searched) = match value {
             Scalar::Null | Scalar::Boolean => (1, false),
             Scalar::Number => (2, self.has_sought_digits),
-            Scalar::String(text) => {
-                (2, self.has_sought_values || text.trim_ascii_start().starts_with(['[', '{']))
+            Scalar::String(text) if self.has_sought_values => {
+                (2, self.remembers || self.main.may_find_in(text))
             }
+            Scalar::String(text) => (2, text.trim_ascii_start().starts_with(['[', '{'])),
         };
         let has_hit =
             |ahead: &[(usize, Hit<'_>)]| ahead.first().is_some_and(|(leaf, _)| *leaf <= self.leaves + leaves);

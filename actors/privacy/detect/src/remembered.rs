@@ -108,6 +108,14 @@ impl Index {
             1_u64.checked_shl(parts.saturating_sub(1).into()).unwrap_or(0);
     }
 
+    fn has_secrets(&self) -> bool {
+        self.type_names.iter().any(|name| matches!(name.as_str(), "PASSWORD" | "SECRET"))
+    }
+
+    fn has_people(&self) -> bool {
+        self.type_names.iter().any(|name| name == PERSON)
+    }
+
     fn is_person(&self, hash: u64) -> bool {
         self.values.get(&hash).is_some_and(|value| self.type_names[value.data_type] == PERSON)
     }
@@ -221,7 +229,7 @@ impl Remembered {
         if index.exact.is_empty() {
             return Ok(());
         }
-        if index.type_names.iter().any(|name| matches!(name.as_str(), "PASSWORD" | "SECRET")) {
+        if index.has_secrets() {
             drop(index);
             self.find_after_options(text, budget, &mut found)?;
             index = self.read();
@@ -232,7 +240,7 @@ impl Remembered {
             index = self.read();
         }
         let mut at = index.sketches.as_ref().map_or(0, |sketches| sketches.skip(text.as_bytes(), 0));
-        if index.type_names.iter().any(|name| name == PERSON) {
+        if index.has_people() {
             // A document's own values have sketches, and few of its texts have one of its cells.
             let has_cell = |cells: &Sketches| cells.skip(text.as_bytes(), at) < text.len();
             if index.sketches.is_none() || index.cell_sketches.as_ref().is_some_and(has_cell) {

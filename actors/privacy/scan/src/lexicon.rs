@@ -92,6 +92,11 @@ impl<T: Copy> Lexicon<T> {
         rest.array_windows().position(may_begin).or_else(last).map(|at| from + at)
     }
 
+    /// Checks quickly whether a text has the beginning of a value.
+    pub fn may_be_in(&self, text: &str) -> bool {
+        self.next_start(text.as_bytes(), 0).is_some()
+    }
+
     /// Reports the longest value at each word. Returns whether the text ends in the middle of a value.
     pub fn find(
         &self,

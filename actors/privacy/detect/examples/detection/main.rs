@@ -14,6 +14,10 @@ use aesp_detect::{Detector, Finding, Hints, StreamScanner};
 use rustix::time::{ClockId, clock_gettime};
 use serde_json::{Value, json};
 
+/// The node's.
+#[global_allocator]
+static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
+
 const CORE: [&str; 6] = ["CREDIT_CARD", "PHONE_NUMBER", "EMAIL_ADDRESS", "IBAN_CODE", "US_SSN", "IP_ADDRESS"];
 const FIELDS: [(&str, &str); 6] = [
     ("first_name", "PERSON"),

@@ -2,8 +2,9 @@
 
 use std::sync::{Arc, RwLock};
 
+use aesp_decode::classes::Classes;
 use aesp_fingerprint::HashKey;
-use aesp_values::everyday::is_distinctive;
+use aesp_values::{everyday::is_distinctive, file_names::stems};
 
 use super::{
     Index, PERSON, Remembered, cells,
@@ -47,6 +48,20 @@ impl Remembered {
     /// Returns the fewest letters and digits that a text with one of a document's values has.
     pub(crate) fn least_letters(&self) -> usize {
         self.read().least_letters
+    }
+
+    /// Checks quickly whether one of a document's values may be in a text.
+    ///
+    /// INVARIANT: otherwise [`Self::find`] reports nothing.
+    pub(crate) fn may_be_in(&self, text: &str, classes: Classes) -> bool {
+        let index = self.read();
+        let has_joined_value = || {
+            (index.has_secrets() && text.contains('-'))
+                || (index.has_people() && stems(text).next().is_some())
+        };
+        (index.digit_counts != 0 && classes.has(Classes::DIGIT))
+            || (classes.has(Classes::OTHER) && has_joined_value())
+            || index.sketches.as_ref().is_none_or(|sketches| sketches.skip(text.as_bytes(), 0) < text.len())
     }
 }
 
