@@ -216,7 +216,9 @@ impl Keys {
 
     fn read_normalised(&self, key: &[u8]) -> Key<'_> {
         let known = self.before_remark(key).unwrap_or_else(|| self.read_words(key));
-        if known.is_field() || known.role == Role::Thing {
+        if known.is_mail() {
+            self.other_choice(key).unwrap_or(known)
+        } else if known.is_field() || known.role == Role::Thing {
             known
         } else {
             self.before_unknown(key).unwrap_or(known)

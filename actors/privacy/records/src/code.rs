@@ -11,4 +11,4 @@ mod unpacking;
 
 pub(crate) use language::{Language, Syntax, ends_in_string};
 pub(crate) use literal::{literal, literals, printed_end};
-pub(crate) use source::{Passage, Role, source};
+pub(crate) use source::{Passage, Role, password_position, source};

@@ -27,6 +27,7 @@ mod redis;
 mod side_by_side;
 mod slots;
 mod sql_cases;
+mod stack_traces;
 mod statement_logs;
 
 pub use aesp_documents::keys_of_card_property;

@@ -31,7 +31,7 @@ use crate::{
     bound_arguments,
     code::{self, Language, Passage, Role, Syntax},
     config, dashes, database_logs, escaped_json, forms, headed, leaders, named_parameters, named_rows,
-    printed_strings, redis, side_by_side, sql_cases, statement_logs,
+    printed_strings, redis, side_by_side, sql_cases, stack_traces, statement_logs,
 };
 
 /// How deep texts are read in texts, as in a string in a diff in a code fence. Each level reads its bytes once more.
@@ -41,6 +41,9 @@ const MAX_DEPTH: usize = 4;
 #[must_use]
 pub fn read<'t>(text: &'t str, vocabulary: &dyn Vocabulary) -> Records<'t> {
     let mut records = Records::default();
+    if is_url(text.as_bytes()) && memchr::memchr3(b'=', b'&', b'\'', text.as_bytes()).is_none() {
+        return records;
+    }
     let input = Input { text, start: 0, vocabulary };
     let mut at = 0;
     for title in files::titles(input) {
@@ -53,6 +56,7 @@ pub fn read<'t>(text: &'t str, vocabulary: &dyn Vocabulary) -> Records<'t> {
     escaped::read(text, &mut records);
     blame::authors(input, &mut records);
     statement_logs::read(input, &mut records);
+    stack_traces::read(input, &mut records);
     named_parameters::read(input, &mut records);
     snapshot::read(input, &mut records);
     word_diff::read(input, &mut records);

@@ -70,6 +70,14 @@ fn may_begin_with_number_field(key: &[u8]) -> bool {
 }
 
 impl Keys {
+    /// Returns the phone number of `Phone / Email`. An e-mail address is found by its form, so it needs no key.
+    pub(super) fn other_choice(&self, key: &[u8]) -> Option<Key<'_>> {
+        let key = str::from_utf8(key).ok()?;
+        let (first, _) = key.split_once(['/', '&']).or_else(|| key.split_once(" or "))?;
+        let choice = self.read_words(first.trim_end().as_bytes());
+        choice.rules.first().is_some_and(|rule| rule.row.name == "PHONE_NUMBER").then_some(choice)
+    }
+
     /// Returns the field of personal data that stands before a remark in a heading.
     pub(super) fn before_remark(&self, key: &[u8]) -> Option<Key<'_>> {
         if !key.first()?.is_ascii_uppercase() || !key.contains(&b' ') {

@@ -97,3 +97,12 @@ fn a_town_below_a_things_key_counts_beside_a_surname() {
 fn a_relatives_given_name_need_not_be_common() {
     check_texts(&["email,spouse\n«EMAIL_ADDRESS a@x.de»,«PERSON Denzil»\n«EMAIL_ADDRESS b@x.de»,None\n"]);
 }
+
+#[test]
+fn a_heading_may_offer_a_number_or_an_address() {
+    for heading in ["Phone / Email", "Email / Phone", "Mobile or e-mail", "Tel/Email"] {
+        check_texts(&[&format!(
+            "id,{heading}\n1,«PHONE_NUMBER 555-0132» / «EMAIL_ADDRESS ib@example.org»\n2,«PHONE_NUMBER 555-0177»\n"
+        )]);
+    }
+}

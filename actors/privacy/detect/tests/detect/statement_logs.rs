@@ -107,3 +107,14 @@ fn a_named_parameter_has_the_key_of_its_column() {
          Executed DbCommand (1ms) [Parameters=[@p0='Truffle', @p1='?']]\nSELECT * FROM [Products] AS [p] WHERE [p].[Flavour] = @p0\n",
     ]);
 }
+
+#[test]
+fn a_password_in_a_stack_trace_of_php_is_found() {
+    check_texts(&[
+        "#0 /app/Db.php(21): PDO->__construct('mysql:host=db;d...', 'app', '«PASSWORD Xk2!pqrs9»', Array)\n\
+         #1 /app/Form.php(40): App\\Auth->login('ada', '«PASSWORD Winter2024!»')\n\
+         #2 /app/index.php(3): render('home', 'wide', 'dark')\n#3 {main}",
+        "PHP Fatal error: Stack trace: #0 /app/x.php(3): mysqli_connect('db', 'root', '«PASSWORD hunter22x»') #1 {main}",
+        "#0 /app/Db.php(21): PDO->__construct('mysql:host=db', 'app', Object(SensitiveParameterValue))\n#1 {main}",
+    ]);
+}

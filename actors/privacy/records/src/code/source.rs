@@ -19,6 +19,7 @@ use aesp_record_model::{
 };
 use aesp_tables::ComposedString;
 
+pub(crate) use self::calls::password_position;
 pub(super) use self::calls::takes_secret;
 use self::{
     clause::Clause,

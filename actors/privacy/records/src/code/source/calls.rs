@@ -139,6 +139,16 @@ pub(in crate::code) fn takes_secret(text: &str) -> bool {
         && matches!(call(path), Call::LogsIn | Call::Connects | Call::Signs | Call::Hashes)
 }
 
+/// Returns how many arguments a well-known function takes before a password.
+pub(crate) fn password_position(path: &str) -> Option<usize> {
+    match call(path) {
+        Call::Hashes => Some(0),
+        Call::LogsIn => Some(1),
+        Call::Connects => Some(2),
+        _ => None,
+    }
+}
+
 fn setter(name: &str, is_method: bool) -> Option<&str> {
     let name = name.trim_start_matches('_');
     let after = |verb: &str| {
