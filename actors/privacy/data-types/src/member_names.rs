@@ -16,7 +16,7 @@ const NAMES: [(Uses, &str); 18] = [
     ),
     (
         Uses::KIND,
-        "type|kind|system|path|title|id|ref|document type|doc type|id type|id number type|identifier type|identification type|\
+        "type|typ|kind|system|path|title|id|ref|document type|doc type|id type|id number type|identifier type|identification type|\
          identity type|identity document type|contact type|contact method",
     ),
     (

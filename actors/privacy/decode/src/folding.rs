@@ -17,7 +17,10 @@ mod utf16;
 use std::{borrow::Cow, cell::LazyCell, mem::replace, ops::Range};
 
 pub(crate) use self::utf16::is_utf16;
-use crate::{classes::Classes, line_folds::LineFold};
+use crate::{
+    classes::Classes,
+    line_folds::{LineFold, line_folds, may_have_folds},
+};
 
 /// The bytes that a fold can begin with: the signs of escapes, and the first bytes of the characters that `characters` knows.
 const FIRST_BYTES: [bool; 256] = {
@@ -125,6 +128,17 @@ impl Folded {
         let bytes = text.as_bytes();
         let next = |from: usize| memchr::memchr2(b'<', b'*', &bytes[from..]);
         Self::at_signs(text, next, |_, at| highlights::fold(&bytes[at..]))
+    }
+
+    /// Returns a text without the folds that split words, as those of vCard and iCalendar do, if it has any.
+    #[inline]
+    pub fn without_line_folds(text: &str) -> Option<Self> {
+        if !may_have_folds(text.as_bytes()) {
+            return None;
+        }
+        let mut folds = line_folds(text);
+        folds.retain(|fold| fold.plain.is_empty());
+        (!folds.is_empty()).then(|| Self::joined(text, 0..text.len(), &folds))
     }
 
     /// Returns some lines of a text without their folds. Its map counts from the first line.

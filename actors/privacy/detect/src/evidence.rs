@@ -14,6 +14,7 @@ mod details;
 mod document_numbers;
 mod doubts;
 mod enclosing;
+mod escaped_texts;
 mod folded_lines;
 mod goods;
 mod headless;
@@ -115,6 +116,8 @@ pub(crate) struct Evidence<'d> {
     pub(crate) opened: Option<Arc<Opened>>,
     /// Whether a string has the name or the schema of a blob.
     may_have_blob: bool,
+    /// Whether it judges a text that was put together or decoded. Those inside that aren't judged again, so that time stays linear.
+    is_inner_text: bool,
     /// Those of the text that is being read, or else of the document.
     labels: Labels<'d>,
     /// How many of its members were entered.
@@ -207,6 +210,7 @@ impl<'d> Evidence<'d> {
             running: None,
             opened: None,
             may_have_blob: false,
+            is_inner_text: false,
             labels,
             members: 0,
             signs: Signs::default(),

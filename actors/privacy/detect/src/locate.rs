@@ -180,7 +180,7 @@ impl<'d> Locate<'d> {
                 self.seek(&folded.text, leaf.place)?;
                 self.scratch[first..].iter_mut().for_each(|hit| unfold(hit, &folded, 0));
             }
-            self.seek_across_highlights(leaf)?;
+            self.seek_across_marks(leaf)?;
             if self.scratch.len() > first_sought {
                 cell_borders::split(leaf.text, &mut self.scratch, first_sought);
             }
@@ -237,15 +237,20 @@ impl<'d> Locate<'d> {
         }
     }
 
-    /// Adds the pieces of the values that a search's highlights have split. The marks stay, so that they still close.
+    /// Adds the values that a search's highlights or the folds of a calendar have split.
     #[inline]
-    fn seek_across_highlights(&mut self, leaf: &Leaf<'_>) -> Result<(), Error> {
+    fn seek_across_marks(&mut self, leaf: &Leaf<'_>) -> Result<(), Error> {
         if leaf.place != Place::Text || leaf.text.len() < MIN_HIGHLIGHTED_BYTES {
             return Ok(());
         }
-        let Some(plain) = Folded::without_highlights(leaf.text) else { return Ok(()) };
+        let copies = [Folded::without_highlights(leaf.text), Folded::without_line_folds(leaf.text)];
+        copies.iter().flatten().try_for_each(|plain| self.seek_pieces(plain))
+    }
+
+    /// Adds each piece of the values in a copy of a text. What the copy lacks stays, so that marks still close and lines stay short.
+    fn seek_pieces(&mut self, plain: &Folded) -> Result<(), Error> {
         let first = self.scratch.len();
-        self.seek(&plain.text, leaf.place)?;
+        self.seek(&plain.text, Place::Text)?;
         for hit in self.scratch.split_off(first) {
             for piece in plain.pieces(hit.start..hit.end) {
                 let text = &plain.text[piece.clone()];
@@ -347,6 +352,20 @@ impl<'d> Locate<'d> {
     }
 }
 
+fn value_of(hit: &Hit<'_>, written: &str) -> String {
+    if hit.is_binary() {
+        return String::new();
+    }
+    let value = plain_spelling(hit.data_type, written);
+    // No reader has decoded a value that is found again. Only a secret can have such signs of its own.
+    let is_found_again = matches!(hit.basis, Basis::Repeated | Basis::Remembered);
+    if is_found_again && !hit.data_type.is_secret() && value.contains('\'') {
+        value.replace("\\'", "'").replace("''", "'")
+    } else {
+        value.into()
+    }
+}
+
 /// A masked number becomes `0`, which nobody can tell from a real one. Ids and totals equal a postcode by chance, so that needs a key.
 fn may_mask_number(number: &str, hit: &Hit<'_>) -> bool {
     let is_whole = hit.start == 0 && hit.end >= without_zero_fraction(number).len();
@@ -407,9 +426,7 @@ impl Visitor for Locate<'_> {
         for hit in hits.drain(..).filter(|hit| hit.basis != Basis::Mask) {
             let decoded =
                 self.both_passes().find_map(|pass| pass.evidence.decoded(self.leaves, hit.start..hit.end));
-            let value = decoded.unwrap_or(&leaf.text[hit.start..hit.end]);
-            let value =
-                if hit.is_binary() { String::new() } else { plain_spelling(hit.data_type, value).into() };
+            let value = value_of(&hit, decoded.unwrap_or(&leaf.text[hit.start..hit.end]));
             let pointer = leaf.outermost(0).0.pointer();
             self.main.evidence.budget.spend(pointer.len())?;
             if self.findings.len() == MAX_FINDINGS {

@@ -6,10 +6,10 @@ const ILKA: &str = "ilka@example.org";
 const ROW: &str = "name,email,phone,dob\nIlka Brodersen,ilka@example.org,+49 171 5550311,1981-03-14\n";
 
 /// Returns a later text as the agent sees it.
-async fn read_after_her_row(fixture: &Fixture, later: &str) -> String {
+async fn read_after(fixture: &Fixture, first: &str, later: &str) -> String {
     let values = HiddenValues::default();
     let mut seen = Value::Null;
-    for text in [ROW, later] {
+    for text in [first, later] {
         let mut data = fixture.call(SESSION).await;
         fixture.privacy.recall(&mut data, &values, true).await.unwrap();
         seen = parsed(&masked(&mut data, &json!({ "text": text }), None, Action::Tokenize));
@@ -21,7 +21,7 @@ async fn read_after_her_row(fixture: &Fixture, later: &str) -> String {
 /// Returns the values of a later text that survive her erasure, and what the certificate counts.
 async fn left_of(later: &str) -> (Vec<String>, Vec<Reversible>) {
     let fixture = Fixture::new().await;
-    let seen = read_after_her_row(&fixture, later).await;
+    let seen = read_after(&fixture, ROW, later).await;
     let counted = fixture.erase(ILKA).await.unwrap().still_reversible;
     (fixture.reversible_in(&seen).await, counted)
 }
@@ -66,7 +66,7 @@ async fn a_call_with_her_token_is_about_one_person_whatever_else_stood_beside_he
         "full_name,email,iban\nIlka Brodersen,ilka@example.org,DE89370400440532013000\n",
     ] {
         let fixture = Fixture::new().await;
-        let seen = read_after_her_row(&fixture, later).await;
+        let seen = read_after(&fixture, ROW, later).await;
         let name = &seen[seen.find("<PERSON").unwrap()..];
         let name = name.split_inclusive('>').next().unwrap();
 
@@ -106,5 +106,16 @@ async fn the_end_of_her_record_is_hers_although_the_next_person_follows() {
     ] {
         let his = vec!["Udo Quennell".to_owned(), "udo@example.com".to_owned()];
         assert_eq!(left_of(later).await, (his, Vec::new()), "{later}");
+    }
+}
+
+#[tokio::test]
+async fn a_name_that_is_found_again_loses_the_escape_of_its_apostrophe() {
+    for later in [r#"[{'body': 'Mr O\'Dwyer said "hi"'}]"#, "SELECT 'Mr O''Dwyer said hi'"] {
+        let fixture = Fixture::new().await;
+        let seen = read_after(&fixture, "last_name,plan\nO'Dwyer,gold\n", later).await;
+        assert_eq!(fixture.write(&seen).await, later);
+        let token = &seen[seen.find('<').unwrap()..=seen.find('>').unwrap()];
+        assert_eq!(fixture.write(&format!("Dear Mr {token}, thanks.")).await, "Dear Mr O'Dwyer, thanks.");
     }
 }

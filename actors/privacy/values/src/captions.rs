@@ -54,6 +54,19 @@ pub fn is_column_type(value: &str) -> bool {
     }
 }
 
+/// Returns whether a value says how a number or a date is written: `9 digits, no dashes`, `ISO 8601 date`.
+pub fn is_format(value: &str) -> bool {
+    let after_count = value.trim_start_matches(|sign: char| sign.is_ascii_digit());
+    let is_count = (1..=2).contains(&(value.len() - after_count.len())) && after_count.starts_with(" digits");
+    let remark = STANDARDS
+        .iter()
+        .find_map(|standard| value.strip_prefix(standard))
+        .or(is_count.then_some(after_count));
+    // A remark with more digits may give the value itself.
+    remark
+        .is_some_and(|remark| remark.starts_with([' ', ',']) && remark.matches(char::is_numeric).count() <= 2)
+}
+
 /// Returns whether a value says how its column is sorted or anonymised, how it is classified, or how a check of it ended.
 #[inline]
 pub fn is_instruction(value: &str) -> bool {

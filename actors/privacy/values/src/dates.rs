@@ -40,7 +40,7 @@ impl Date {
     /// Returns the date whose year is a run of digits, or ends it.
     pub fn around(text: &str, digits: Range<usize>) -> Option<Self> {
         if digits.len() == "02011981".len() {
-            return Self::of_digits(text, digits).filter(|date| date.is_valid(text));
+            return Self::of_digits(text, digits).find(|date| date.is_valid(text));
         }
         if !matches!(text.as_bytes()[digits.clone()], [b'1', b'9', _, _] | [b'2', b'0', _, _]) {
             return None;
@@ -73,19 +73,17 @@ impl Date {
         is_day && is_month && begins_word(text.as_bytes(), self.span.start)
     }
 
-    /// Reads `02011981`, as the names of files have it.
-    fn of_digits(text: &str, span: Range<usize>) -> Option<Self> {
+    /// Reads `02011981` and `19810102`, as the names of files have them.
+    fn of_digits(text: &str, span: Range<usize>) -> impl Iterator<Item = Self> {
         let digits = &text[span.clone()];
-        let year = digits[4..].parse().ok().filter(|year| (1900..2100).contains(year))?;
-        let day = number(&digits[..2])?;
-        let month = number(&digits[2..4])?;
-        (!is_letter_at(text.as_bytes(), span.end)).then_some(Self {
-            span,
-            year,
-            month,
-            day,
-            is_ambiguous: true,
-        })
+        let read = |year: &str, month: &str, day: &str, is_ambiguous: bool| {
+            let year = year.parse().ok().filter(|year| (1900..2100).contains(year))?;
+            let date =
+                Self { span: span.clone(), year, month: number(month)?, day: number(day)?, is_ambiguous };
+            (!is_letter_at(text.as_bytes(), span.end)).then_some(date)
+        };
+        let year_last = read(&digits[4..], &digits[2..4], &digits[..2], true);
+        year_last.into_iter().chain(read(&digits[..4], &digits[4..6], &digits[6..], false))
     }
 
     /// Reads `1981-Jan-02` and `1981 Jan 2`.

@@ -5,7 +5,7 @@ use std::ops::Range;
 use crate::named_lines;
 
 /// A longer paragraph is no block of one person's details.
-pub const MAX_BLOCK_BYTES: usize = 400;
+const MAX_BLOCK_BYTES: usize = 400;
 const MAX_CHILDREN_BYTES: usize = 4_096;
 
 /// An entry that the readers divide.
@@ -78,6 +78,21 @@ fn logged(text: &str, line: Range<usize>) -> Option<Range<usize>> {
 pub fn item_end(text: &str, line: Range<usize>) -> usize {
     let item = text[line.clone()].trim_start_matches([' ', '\t']);
     if named_lines::without_bullet(item).len() == item.len() { line.end } else { indented_end(text, line) }
+}
+
+/// Returns where the details below a name's line end at most: with the children of its bullet, or else with the next paragraph.
+#[must_use]
+pub fn details_end(text: &str, line: Range<usize>) -> usize {
+    let own = text[line.clone()].trim_ascii_start();
+    if named_lines::without_bullet(own).len() < own.len() {
+        return indented_end(text, line);
+    }
+    let rest = near(text, line.end);
+    // A blank line may follow a heading.
+    let below = if own.starts_with(['#', '*', '_']) { rest.trim_start_matches(['\r', '\n']) } else { rest };
+    let ends = ["\n\n", "\n\r\n", "\n#"].iter().filter_map(|end| below.find(end));
+    let length = if below.starts_with('#') { 0 } else { ends.min().unwrap_or(below.len()) };
+    line.end + rest.len() - below.len() + length
 }
 
 /// Returns where a line ends, with the lines that are indented below it.

@@ -11,7 +11,7 @@ pub static TRANSLATIONS: &[(&str, &str)] = &[
         apellido paterno|apellido materno|sobrenome|apelido|último nome|cognome|achternaam|familienaam|nazwisko|nazwisko panieńskie|efternamn|\
         meisjesnaam|nazwisko rodowe|efternavn|etternavn|sukunimi|příjmení|priezvisko|vezetéknév|anyja neve|születési név|nume de familie|επώνυμο|soyad|soyadı|soyisim|фамилия|прізвище|\
         姓|苗字|姓氏|セイ"),
-    ("full name", "vollständiger Name|Kontoinhaber|Kto.-Inhaber|Karteninhaber|nom complet|nombre completo|nome completo|cognome e nome|sobrenome e nome|surname and name|surname and first name|volledige naam|teljes név|\
+    ("full name", "vollständiger Name|Kontoinhaber|Kontoinhaberin|Kto.-Inhaber|Karteninhaber|Karteninhaberin|nom complet|nombre completo|nome completo|cognome e nome|sobrenome e nome|surname and name|surname and first name|volledige naam|teljes név|\
         ονοματεπώνυμο|ФИО|полное имя|ПІБ|氏名|お名前|フリガナ|ふりがな|姓名|全名|성명|이름|성함|환자명|고객명|회원명|수령인|받는분|주문자|예금주|宛名|口座名義|户名|戶名|\
         nome da mãe|nome do pai|nome mãe|nome pai|nome social|imię ojca|imię matki|nombre de la madre|nombre del padre"),
     ("name", "nom|nombre|nome|naam|namn|navn|nimi|jméno|név|nume|όνομα|ad|adı|isim|имя|ім'я|名|名前|성"),
@@ -96,7 +96,7 @@ pub static TRANSLATIONS: &[(&str, &str)] = &[
     ("phone", "PhneNb|MobNb|FaxNb"),
 
     ("customer", "Kunde|Kunden|Kundin|cliente|klant|klient|klienta|kund|asiakas|müşteri|клиент|клиента|顧客|お客様|客户|客戶|고객|\
-        Mieter|Mieterin|locataire|inquilino|huurder|Spender|Mitarbeiter|Mitarbeiterin|Teilnehmer|Teilnehmerin|Patientin|Patienten|Kindes|Mitarbeiters|employé|salarié|empleado|funcionário|dipendente|medewerker|pracownik|pracownika|çalışan|сотрудник|сотрудника|従業員|社員|\
+        Mieter|Mieterin|locataire|inquilino|huurder|Spender|Spenderin|Mitarbeiter|Mitarbeiterin|Teilnehmer|Teilnehmerin|Patientin|Patienten|Kindes|Mitarbeiters|employé|salarié|empleado|funcionário|dipendente|medewerker|pracownik|pracownika|çalışan|сотрудник|сотрудника|従業員|社員|\
         员工|직원|paciente|paziente|pacjent|pacjenta|hasta|пациент|пациента|患者|환자|Empfänger|destinataire|destinatario|получатель|\
         получателя|收件人|收货人|Kontakt|contacto|contato|contatto|联系人|会員|会员|회원"),
     ("passenger", "pax|passager|passagère|voyageur|Passagier|Reisender|Reisende|pasajero|viajero|passeggero|passageiro"),
@@ -106,7 +106,8 @@ pub static TRANSLATIONS: &[(&str, &str)] = &[
         titulaire du compte|donneur d'ordre|payeur|beneficiario|ordenante|titular|favorecido|pagador|ordinante|intestatario|tegenpartij|\
         begunstigde|rekeninghouder|naam omschrijving|odbiorca|nadawca|kontrahent|mottagare|avsändare|modtager|mottaker|saaja|maksaja|\
         příjemce|плательщик"),
-    ("manager", "Vorgesetzter|Ansprechpartner|Sachbearbeiter|Betreuer|Arzt|Hausarzt|responsable|médecin|gerente|médico|\
+    ("manager", "Vorgesetzter|Vorgesetzte|Ansprechpartner|Ansprechpartnerin|Sachbearbeiter|Sachbearbeiterin|Betreuer|Betreuerin|\
+        Arzt|Ärztin|Hausarzt|Hausärztin|responsable|médecin|gerente|médico|\
         responsável|responsabile|kierownik|lekarz|yönetici|менеджер|менеджера|руководитель|врач|担当者|上司|负责人|经理|담당자"),
     ("guardian", "Erziehungsberechtigte|Erziehungsberechtigter|Sorgeberechtigte|Sorgeberechtigter|responsable légal|tutor legal|opiekun|保護者"),
     ("emergency contact", "Notfallkontakt|contact d'urgence|contacto de emergencia|contato de emergência|緊急連絡先|紧急联系人"),

@@ -95,6 +95,14 @@ pub fn without_marks(line: &str) -> &str {
     line.trim_start_matches(|sign: char| !sign.is_alphabetic() && !"<>{'`/|;,$@!?".contains(sign))
 }
 
+/// Returns a line without the marks of Markdown's headings, bullets and bold type.
+pub fn undecorated(line: &str) -> &str {
+    let line = without_bullet(line.trim_ascii());
+    let heading = line.trim_start_matches('#').strip_prefix(' ').unwrap_or(line);
+    let bold = |mark: &str| heading.strip_prefix(mark)?.strip_suffix(mark);
+    bold("**").or_else(|| bold("__")).unwrap_or(heading)
+}
+
 /// Returns the full name that is all of a line, but for a remark.
 pub fn leading_person(line: &str) -> Option<&str> {
     if !line.starts_with(char::is_uppercase) {

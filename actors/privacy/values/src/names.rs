@@ -196,10 +196,13 @@ pub fn is_keyword_name(value: &str) -> bool {
 /// Returns whether a value is one capitalised word, under a key whose values are seldom logins or teams, as an `owner`'s are.
 pub fn is_surname_under(key: &str, value: &str) -> bool {
     const KEYS: [&str; 7] = ["customer", "patient", "employee", "guest", "student", "passenger", "applicant"];
-    const RELATIVES: [&str; 8] = [
+    const RELATIVES: [&str; 11] = [
         "spouse",
         "mother",
         "father",
+        "mum",
+        "mom",
+        "dad",
         "guardian",
         "emergency_contact",
         "emergency contact",

@@ -46,13 +46,17 @@ pub fn name_above(text: &str, identifier: usize) -> Option<Range<usize>> {
     let near = text.ceil_char_boundary(identifier.saturating_sub(MAX_DISTANCE_BYTES));
     let (above, own) = text[near..identifier].rsplit_once('\n')?;
     // The line has at most a label, and is no sentence.
-    if own.split_whitespace().nth(1).is_some() {
+    if named_lines::without_bullet(own.trim_ascii_start()).split_whitespace().nth(1).is_some() {
         return None;
     }
-    let lines =
-        above.rsplit('\n').take(MAX_SIGNATURE_LINES).take_while(|line| line.contains(char::is_alphabetic));
-    let mut heads =
-        lines.filter_map(|line| margins::content(line, true).split(" | ").next()).map(str::trim_ascii);
+    let mut lines = above.rsplit('\n');
+    let paragraph =
+        lines.by_ref().take(MAX_SIGNATURE_LINES).take_while(|line| line.contains(char::is_alphanumeric));
+    let mut lines_above = Vec::from_iter(paragraph);
+    // A blank line may follow a heading.
+    lines_above.extend(lines.next().filter(|line| line.starts_with("##") || line.starts_with("**")));
+    let cells = lines_above.into_iter().filter_map(|line| margins::content(line, true).split(" | ").next());
+    let mut heads = cells.map(named_lines::undecorated);
     let is_name = |head: &&str| {
         named_lines::leading_person(head) == Some(*head)
             && given_names::has_given_name(head)

@@ -209,7 +209,9 @@ pub fn is_in_variable(key: &str, value: &Leaf<'_>) -> bool {
 
 /// Returns whether a value in lower case says where a secret is kept: a link, or its name in a vault.
 pub fn is_locator(value: &str) -> bool {
-    const STARTS: [&str; 8] = [
+    const STARTS: [&str; 10] = [
+        "env:",
+        "os.environ/",
         "https://",
         "http://",
         "op://",

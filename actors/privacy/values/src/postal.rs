@@ -5,7 +5,7 @@ mod blocks;
 mod in_text;
 mod spellings;
 
-use std::{ops::Range, sync::LazyLock};
+use std::{borrow::Cow, ops::Range, sync::LazyLock};
 
 use aesp_records::is_among;
 use regex::bytes::Regex;
@@ -135,6 +135,7 @@ pub fn is_address(value: &str) -> bool {
     if value.len() > MAX_BYTES || !plausible::has_digit(value) || !value.contains(' ') {
         return false;
     }
+    let value = &*with_line_breaks(value);
     let parts = value.split([',', '\n']).map(str::trim_ascii);
     parts.clone().all(may_be_line)
         && (parts.take(MAX_LEADING_PARTS + 1).any(|part| STREET.is_match(part.as_bytes()))
@@ -142,11 +143,20 @@ pub fn is_address(value: &str) -> bool {
             || is_flat_in_house(value))
 }
 
+/// A cell of Markdown has `<br>` between its lines.
+fn with_line_breaks(value: &str) -> Cow<'_, str> {
+    if !value.contains('<') {
+        return value.into();
+    }
+    ["<br>", "<br/>", "<br />"].iter().fold(value.to_owned(), |value, tag| value.replace(tag, "\n")).into()
+}
+
 /// Returns the same where a key asks for an address, so that the street may have any name: `9 Mill Hill`, `Rose Cottage, Truro TR1 2AB`.
 pub fn has_house(value: &str) -> bool {
     if value.len() > MAX_BYTES {
         return false;
     }
+    let value = &*with_line_breaks(value);
     let parts = value.split([',', '\n']).map(str::trim_ascii);
     let has_number = parts.clone().take(MAX_LEADING_PARTS + 1).any(is_house);
     let has_town = parts.clone().skip(1).any(|part| TOWN.is_match(part.as_bytes()));

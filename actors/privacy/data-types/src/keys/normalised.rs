@@ -58,6 +58,8 @@ impl Normalised {
         match character {
             _ if character.is_ascii() => self.push(character),
             'ς' => self.push('σ'),
+            // Japan's sign for a postcode.
+            '〒' => self.push(character),
             _ if character.is_alphanumeric() || is_combining_mark(character) => self.push(lower),
             _ => self.push(' '),
         }

@@ -10,8 +10,8 @@ use aesp_scan::tenant;
 use aesp_values::{
     captions::{
         MAX_CAPTION_BYTES, begins_sentence, is_button, is_column_number, is_column_type, is_command,
-        is_complaint, is_currency, is_footer, is_group, is_hint, is_input_mask, is_instruction, is_program,
-        is_secret_column, is_selector, is_update_mode, is_widget, is_written_for_program,
+        is_complaint, is_currency, is_footer, is_format, is_group, is_hint, is_input_mask, is_instruction,
+        is_program, is_secret_column, is_selector, is_update_mode, is_widget, is_written_for_program,
         names_kubernetes_secret,
     },
     key_words::words,
@@ -83,7 +83,10 @@ pub(super) fn is_caption(keys: &Keys, key: Key<'_>, name: &str, value: &str, for
             || is_currency(name, value)
             || is_complaint(value);
     }
-    if !rule.data_type.is_secret() || rule.row.parts.is_some() || is_variable {
+    if !rule.data_type.is_secret() {
+        return is_format(value);
+    }
+    if rule.row.parts.is_some() || is_variable {
         return false;
     }
     let is_capitalised_once = begins_sentence(value) && !value.chars().skip(1).any(char::is_uppercase);

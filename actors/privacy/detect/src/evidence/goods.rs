@@ -119,7 +119,9 @@ impl Orders {
             && MIN_PEOPLE_PER_CATEGORY * self.different_words.len() <= self.surnames.len();
         let are_beside_own_names =
             self.rows + self.phrases >= MIN_ROWS && 2 * self.beside_own_name > self.rows;
-        (self.has_supplier || are_changing || are_categories || are_beside_own_names)
-            && 10 * self.people < self.rows
+        // Furniture and clothes are often named like people.
+        let are_supplied = self.has_supplier && 2 * self.people < self.rows;
+        are_supplied
+            || ((are_changing || are_categories || are_beside_own_names) && 10 * self.people < self.rows)
     }
 }

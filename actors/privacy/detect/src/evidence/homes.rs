@@ -32,7 +32,15 @@ pub(super) fn find(text: &str, identifiers: &[Hit<'_>], value_ends: &[usize]) ->
     homes.names.extend(unkeyed.filter_map(|hit| name_above(text, hit.start)));
     // A cell with only an address is judged by its key.
     let is_in_sentence = |address: &Range<usize>| {
-        is_free(address.end) || matches!(text.as_bytes()[..address.start], [.., b'a'..=b'z', b' '])
+        let before = &text[..address.start];
+        let follows_identifier = || {
+            let line =
+                ["<br>", "<br/>", "<br />", "\r\n", "\n"].iter().find_map(|end| before.strip_suffix(end));
+            line.is_some_and(|line| {
+                is_free(line.len()) && people.binary_search_by_key(&line.len(), |hit| hit.end).is_ok()
+            })
+        };
+        is_free(address.end) || matches!(before.as_bytes(), [.., b'a'..=b'z', b' ']) || follows_identifier()
     };
     for address in postal::in_text(text).into_iter().filter(is_in_sentence) {
         let before = &text[..address.start];

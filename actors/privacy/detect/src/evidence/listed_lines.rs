@@ -133,6 +133,7 @@ impl Evidence<'_> {
     /// Judges a text that was put together, within this document's budget.
     pub(super) fn judged_alone(&mut self, text: &str) -> Result<Box<Self>, Error> {
         let mut whole = Self::new(self.detector, None, 0, Labels::default());
+        whole.is_inner_text = true;
         swap(&mut whole.budget, &mut self.budget);
         let mut root = whole.root();
         whole.leaf(&mut root, &Leaf::plain(text))?;

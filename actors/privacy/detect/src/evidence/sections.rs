@@ -7,7 +7,10 @@ use std::{
 
 use aesp_decode::json::Leaf;
 use aesp_scan::Hit;
-use aesp_values::entries::{self, Entry, MAX_BLOCK_BYTES};
+use aesp_values::{
+    entries::{self, Entry},
+    named_lines::undecorated,
+};
 
 use crate::parts::{Part, Relation};
 
@@ -110,12 +113,10 @@ pub(super) fn of_entries(string: &Leaf<'_>, identifiers: &[Hit<'_>], parts: &[Pa
 /// Returns where the details end that follow a line with nothing but a name. `hits` are in order, from that name on.
 pub(super) fn contact_block_end(text: &str, line: Range<usize>, hits: &[Hit<'_>]) -> Option<usize> {
     let (name, later) = hits.split_first()?;
-    if name.data_type.name != "PERSON" || text[line.clone()].trim_ascii() != &text[name.start..name.end] {
+    if name.data_type.name != "PERSON" || undecorated(&text[line.clone()]) != &text[name.start..name.end] {
         return None;
     }
-    let below = &text[line.end..text.floor_char_boundary(line.end + MAX_BLOCK_BYTES)];
-    let blank = ["\n\n", "\n\r\n"].iter().filter_map(|blank| below.find(blank)).min();
-    let limit = line.end + blank.unwrap_or(below.len());
+    let limit = entries::details_end(text, line.clone());
     let mut addresses = 0;
     let own = later.iter().take_while(|hit| {
         addresses += usize::from(hit.data_type.name == "EMAIL_ADDRESS");

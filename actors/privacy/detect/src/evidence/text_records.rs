@@ -316,6 +316,9 @@ impl<'d> Evidence<'d> {
         self.keep_all(&value)?;
         self.address_block(key, &value);
         self.note_document(scope, &value);
+        if key.rules.is_empty() {
+            self.judge_as_file(&value)?;
+        }
         if is_decoded { self.read_quoted(scope, &value) } else { Ok(()) }
     }
 

@@ -212,3 +212,13 @@ fn a_payrolls_totals_and_a_key_in_storage_are_no_values() {
         "export const ACCESS_TOKEN = '@shop:access_token';\nconst password = '«PASSWORD @dmin:horse»';\n",
     ]);
 }
+
+#[test]
+fn a_format_and_a_variables_name_are_no_values() {
+    check_texts(&[
+        "- `ssn`: 9 digits, no dashes\n- `phone`: E.164, max 15 digits\n- `dob`: ISO 8601 date\n",
+        "api_key: os.environ/MY_SERVICE_API_KEY\nclient_secret: env:CLIENT_SECRET\n",
+        "sku,name,supplier_email,price\nA1,Olivia Sofa,«EMAIL_ADDRESS sales@example.org»,899\n\
+         A2,Pine Chair,«EMAIL_ADDRESS sales@example.org»,129\nA3,Oak Table,«EMAIL_ADDRESS sales@example.org»,300\n",
+    ]);
+}

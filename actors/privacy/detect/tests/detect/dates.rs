@@ -82,3 +82,12 @@ fn the_parts_that_rails_posts_of_a_date_of_birth_are_found() {
         r#""date_of_birth(3i)"=>"«DATE_OF_BIRTH 19»", "starts_on(2i)"=>"5"}}"#,
     )]);
 }
+
+#[test]
+fn a_date_of_birth_in_any_order_is_found_again_as_eight_digits() {
+    for born in ["14/03/1979", "14.03.1979", "03/14/1979", "1979-03-14"] {
+        check_texts(&[&format!(
+            "dob,files\n«DATE_OF_BIRTH {born}»,scan_«DATE_OF_BIRTH 19790314».pdf scan_19790315.pdf\n"
+        )]);
+    }
+}

@@ -93,3 +93,11 @@ fn a_fold_hides_no_labelled_value_in_a_description() {
         check_texts(&[&format!("BEGIN:VCALENDAR\r\nBEGIN:VEVENT\r\nDESCRIPTION:{text}\r\nEND:VEVENT\r\n")]);
     }
 }
+
+#[test]
+fn a_repeated_name_is_found_across_a_fold() {
+    check_texts(&[
+        "BEGIN:VEVENT\r\nATTENDEE;CN=«PERSON Imogen Fairweather»:mailto:«EMAIL_ADDRESS if@example.org»\r\n\
+         SUMMARY:Review with «PERSON Imogen Fairwe»\r\n «PERSON ather»\r\nEND:VEVENT\r\n",
+    ]);
+}

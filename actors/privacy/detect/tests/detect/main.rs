@@ -57,6 +57,7 @@ mod mail;
 mod mail_parts;
 mod maps;
 mod margins;
+mod markdown_contacts;
 mod marked;
 mod messages;
 mod named_columns;

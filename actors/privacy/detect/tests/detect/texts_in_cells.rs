@@ -97,3 +97,14 @@ fn code_in_a_value_leaves_the_later_values_their_keys() {
         "id\tnote\tlast_name\tplan\n1\t\"\t\texit 1\n\t\t\t;;\"\t«PERSON Velkov»\tgold\n",
     ]);
 }
+
+#[test]
+fn a_printed_cell_is_judged_as_its_text_is_in_a_file() {
+    check_texts(&[
+        r"[{'line': '\x1b[1mpassword\x1b[0m: «PASSWORD Zk29fjqqx»'}]",
+        r"[{'line': '\x1b[36mlast_name\x1b[0m=«PERSON Stroudley»'}]",
+        r"[{'line': 'Last\xa0name: «PERSON Stroudley»'}]",
+        r"[{'line': 'Hi,\n\nplease call me.\n\nThanks,\n«PERSON Sarah Jones»\n«PHONE_NUMBER 07700 900123»'}]",
+        r"[{'line': '«PERSON Sarah Jones» - «PHONE_NUMBER 07700 900123»\n«PERSON David Smith» - «PHONE_NUMBER 07700 900124»'}]",
+    ]);
+}

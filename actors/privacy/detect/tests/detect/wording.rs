@@ -157,3 +157,13 @@ fn a_label_may_combine_fields_or_genders() {
 fn a_label_before_a_dash_may_be_bold_in_either_way() {
     check_texts(&["- __DOB__ – «DATE_OF_BIRTH 2 April 1980»\n- __Last name__ – «PERSON Vrabec»\n"]);
 }
+
+#[test]
+fn the_variants_of_a_key_count_as_it_does() {
+    check_texts(&[
+        "Kontoinhaberin: «PERSON Nesrin Öztürk»\nAnsprechpartnerin: «PERSON Ute Brandvold»\n",
+        "Mum,Dad,Phone\n«PERSON Sarah»,«PERSON David»,«PHONE_NUMBER 07700 900111»\n",
+        "氏名,〒\n«PERSON 中川 凛»,«LOCATION 150-0001»\n",
+        r#"{"typ":"http://schemas.xmlsoap.org/ws/2005/05/identity/claims/surname","val":"«PERSON Ekholm»"}"#,
+    ]);
+}

@@ -63,6 +63,7 @@ pub fn block_below(text: &str, end: usize) -> Vec<Range<usize>> {
         let (line, ends_cell) = before_end_of_cell(line);
         let whole = margins::content(line, is_diff);
         let whole = if has_next_column { first_column(whole) } else { whole };
+        let whole = ["- ", "* "].iter().find_map(|bullet| whole.strip_prefix(bullet)).unwrap_or(whole);
         if confirmed == 0 && contacts < MAX_CONTACT_LINES && after_element.is_empty() && is_contact(whole) {
             contacts += 1;
             // What stood above it is a job or a firm.
@@ -195,13 +196,14 @@ pub fn addressed_blocks(text: &str) -> Vec<AddressedBlock> {
         let is_heading = content.starts_with('#') && !line.starts_with("  ");
         let indented = if is_heading { content.trim_start_matches(['#', ' ']) } else { content };
         let indented = named_lines::after_greeting(indented).unwrap_or(indented);
-        let name = first_column(&indented[..indented.floor_char_boundary(MAX_BYTES)])
+        let written = first_column(&indented[..indented.floor_char_boundary(MAX_BYTES)])
             .trim_ascii_end()
             .trim_end_matches([',', '\\']);
+        let name = if written.ends_with(['*', '_']) { named_lines::undecorated(written) } else { written };
         if end < floor || name.len() > MAX_NAME_BYTES || !plausible::full_name(name) || is_closing(name) {
             continue;
         }
-        let name_start = end - indented.len();
+        let name_start = name.as_ptr().addr() - text.as_ptr().addr();
         let span = name_start..name_start + name.len();
         let has_gap =
             is_heading && text[start..].trim_start_matches(['+', '-', ' ']).starts_with(['\r', '\n']);
