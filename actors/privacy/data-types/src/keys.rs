@@ -216,6 +216,11 @@ impl Keys {
 
     fn read_normalised(&self, key: &[u8]) -> Key<'_> {
         let known = self.before_remark(key).unwrap_or_else(|| self.read_words(key));
+        let is_open =
+            if known.is_field() { known.is_name() && !known.is_certain } else { known.role != Role::Thing };
+        if is_open && let Some(field) = self.before_owner(key) {
+            return field;
+        }
         if known.is_mail() {
             self.other_choice(key).unwrap_or(known)
         } else if known.is_field() || known.role == Role::Thing {

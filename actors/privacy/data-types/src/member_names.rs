@@ -17,13 +17,13 @@ const NAMES: [(Uses, &str); 18] = [
     (
         Uses::KIND,
         "type|typ|kind|system|path|title|id|ref|document type|doc type|id type|id number type|identifier type|identification type|\
-         identity type|identity document type|contact type|contact method",
+         identity type|identity document type|contact type|contact method|channel",
     ),
     (
         Uses::VALUE,
         "value|values|val|v|answer|answers|answer text|response text|from string|to string|value string|value date|value text|\
          value str|value num|value number|value int|attribute text|attribute date|field data|sample|samples|sample value|sample values|\
-         example values|top values|most common vals",
+         example values|top values|most common vals|contact detail",
     ),
     (Uses::TEXT, "text|content|input|response|expected|actual|data"),
     (

@@ -28,6 +28,7 @@ pub(crate) mod plain_copy;
 mod remainder;
 mod scope;
 mod sections;
+mod subheadings;
 mod text_records;
 mod titles;
 mod translations;

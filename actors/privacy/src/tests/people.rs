@@ -888,3 +888,23 @@ async fn a_couple_with_one_address_and_two_national_numbers_are_two_people() {
         assert_eq!(fixture.is_one_person(ADA, ADA).await, is_one, "{second}");
     }
 }
+
+#[tokio::test]
+async fn an_emergency_contact_below_a_heading_does_not_get_the_patients_values() {
+    let details = "Name: Rosalind Quigley\nDOB: 1962-03-14\n";
+    for (form, is_marked) in [
+        (format!("## Patient\n{details}## Emergency contact\nEmail: {ADA}\n"), true),
+        (
+            format!(
+                "<p>Name: Rosalind Quigley</p><p>DOB: 1962-03-14</p><h2>Next of kin</h2><p>Email: {ADA}</p>"
+            ),
+            true,
+        ),
+        (format!("{details}Next of kin:\nRelationship: daughter\nEmail: {ADA}\n"), false),
+        (format!("{details}## Bookkeeping\nEmail: {ADA}\n"), false),
+    ] {
+        let [certain, doubtful] = Fixture::new().await.adas_values(&form).await;
+        assert!(certain.iter().all(|value| value == ADA), "{form}: {certain:?}");
+        assert_eq!(doubtful.iter().any(|value| value == "1962-03-14"), !is_marked, "{form}: {doubtful:?}");
+    }
+}

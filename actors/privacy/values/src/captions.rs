@@ -134,6 +134,13 @@ pub fn is_button(key: &str, value: &str) -> bool {
         && !value.contains(char::is_numeric)
 }
 
+/// Returns whether a value is the path of a file that holds a key: `certs/server.key`.
+pub fn is_key_file(value: &str) -> bool {
+    let is_in_path = |byte: u8| byte.is_ascii_lowercase() || byte.is_ascii_digit() || b"/._-".contains(&byte);
+    [".key", ".pem", ".p12", ".pfx"].iter().any(|ending| value.ends_with(ending))
+        && value.bytes().all(is_in_path)
+}
+
 /// Returns whether a value selects an element of a page by an attribute: `input[type=password]`.
 pub fn is_selector(value: &str) -> bool {
     let attribute =

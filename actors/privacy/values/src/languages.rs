@@ -93,12 +93,13 @@ pub static TRANSLATIONS: &[(&str, &str)] = &[
     ("home city", "TwnNm|TwnLctnNm"),
     ("postal code", "PstCd|PstlCd|PostalZone"),
     ("city", "CityName"),
-    ("phone", "PhneNb|MobNb|FaxNb"),
+    ("phone", "Notfallnummer|PhneNb|MobNb|FaxNb"),
 
     ("customer", "Kunde|Kunden|Kundin|cliente|klant|klient|klienta|kund|asiakas|müşteri|клиент|клиента|顧客|お客様|客户|客戶|고객|\
         Mieter|Mieterin|locataire|inquilino|huurder|Spender|Spenderin|Mitarbeiter|Mitarbeiterin|Teilnehmer|Teilnehmerin|Patientin|Patienten|Kindes|Mitarbeiters|employé|salarié|empleado|funcionário|dipendente|medewerker|pracownik|pracownika|çalışan|сотрудник|сотрудника|従業員|社員|\
         员工|직원|paciente|paziente|pacjent|pacjenta|hasta|пациент|пациента|患者|환자|Empfänger|destinataire|destinatario|получатель|\
         получателя|收件人|收货人|Kontakt|contacto|contato|contatto|联系人|会員|会员|회원"),
+    ("student", "Schüler|Schülerin|Schülers|élève|enfant|alumno|alumna|aluno|aluna|alunno|alunna|leerling"),
     ("passenger", "pax|passager|passagère|voyageur|Passagier|Reisender|Reisende|pasajero|viajero|passeggero|passageiro"),
     // The other party in banks' statements.
     ("payee", "Begünstigter|Beguenstigter|Begünstigte|Zahlungspflichtiger|Zahlungspflichtige|Zahlungsempfänger|Zahlungsempfaenger|\
@@ -115,7 +116,8 @@ pub static TRANSLATIONS: &[(&str, &str)] = &[
     ("product", "Produkt|Artikel|Firma|Datei|produit|société|entreprise|fichier|producto|empresa|archivo|produto|prodotto|azienda|ürün|\
         商品|会社|ファイル|产品|公司|文件|파일 이름|상품 이름|제품 이름|회사 이름|프로젝트 이름|그룹 이름"),
     ("number", "Nummer|numéro|numer|numarası|номер|番号|号码|號碼|번호"),
-    ("confirmation", "Bestätigung|bestätigen|wiederholen|privat|geschäftlich|dienstlich|fixe|fijo|fixo|fisso|domicile|確認|確認用|カナ|漢字|확인"),
+    ("confirmation", "Bestätigung|bestätigen|wiederholen|privat|geschäftlich|dienstlich|fixe|fijo|fixo|fisso|domicile|\
+        neu|aktuell|vorläufig|provisoire|temporaire|temporal|provisional|provisória|temporária|provvisoria|tijdelijk|確認|確認用|カナ|漢字|확인"),
 ];
 
 /// The words for a password that stand before what it opens: `SENHA_BANCO`, `PASSWORD_DB`.

@@ -121,7 +121,12 @@ impl Keys {
         found.retain(|alias, column| self.hides(alias, column));
         found.extend(counts.into_iter().map(|name| (name.clone(), format!("count_{name}"))));
         let mut names = aliases.iter().filter(|alias| alias.name.eq_ignore_ascii_case("name")).peekable();
-        if names.peek().is_some() && names.all(names_thing) {
+        // A table that has e-mail addresses itself may list people, whatever it is called.
+        let may_list_people = || {
+            let shows_person = |column: &&str| self.read(column.as_bytes()).shows_person();
+            tables_in(query).len() == 1 && aliases.iter().any(|alias| alias.columns.iter().any(shows_person))
+        };
+        if names.peek().is_some() && names.all(names_thing) && !may_list_people() {
             found.insert("name".into(), "product_name".into());
         }
         let is_value = |name: &&str| Uses::of(name).has(Uses::VALUE);
@@ -169,10 +174,12 @@ impl Keys {
         let may_have_people =
             |table: &&str| has_people(table) || self.read_name(row_of(table).as_bytes()).role == Role::Person;
         let mut named = alias.tables.iter().filter(|table| !is_among(&NAMELESS, row_of(table))).peekable();
-        if named.peek().is_none() || !named.all(may_have_people) {
-            return None;
-        }
         let is_name = is_among(&NAME_COLUMNS, column);
+        if named.peek().is_none() || !named.all(may_have_people) {
+            // Only one of the tables has it, most likely the first.
+            return (is_name && alias.tables.first().is_some_and(|table| has_people(table)))
+                .then_some("customer");
+        }
         if is_name && alias.tables.iter().any(|table| has_people(table)) {
             Some("full_name")
         } else {
@@ -275,7 +282,9 @@ impl Keys {
         }
         let column = self.aliases.get(&key.to_lowercase())?;
         let column = self.read_expression(column.as_bytes());
-        let is_third_party = column.is_third_party || self.read_name(key.as_bytes()).is_third_party;
-        Some(Key { is_third_party, ..column })
+        let own = self.read_name(key.as_bytes());
+        // A role asks for a full name, where a person's record lets any `name` count.
+        let weak = if column.role == Role::Person && own.is_name() { own.weak } else { column.weak };
+        Some(Key { is_third_party: column.is_third_party || own.is_third_party, weak, ..column })
     }
 }

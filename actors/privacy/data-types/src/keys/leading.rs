@@ -2,7 +2,10 @@
 
 use std::sync::LazyLock;
 
-use aesp_values::key_words::{next_word, words};
+use aesp_values::{
+    key_nouns::is_persons_role,
+    key_words::{next_word, words},
+};
 use ahash::AHashSet;
 
 use super::{Key, Keys, Role};
@@ -76,6 +79,19 @@ impl Keys {
         let (first, _) = key.split_once(['/', '&']).or_else(|| key.split_once(" or "))?;
         let choice = self.read_words(first.trim_end().as_bytes());
         choice.rules.first().is_some_and(|rule| rule.row.name == "PHONE_NUMBER").then_some(choice)
+    }
+
+    /// Returns the certain field of personal data that stands before its owner: `Surname of child`, `Last name - Guest`, `Vorname Kind`.
+    pub(super) fn before_owner(&self, key: &[u8]) -> Option<Key<'_>> {
+        let key = str::from_utf8(key).ok()?.trim_end_matches(')');
+        let (head, owner) = key.rsplit_once([' ', '(', '_'])?;
+        let is_relative = is_among(&["parent", "partner"], owner);
+        if !(is_relative || is_persons_role(owner) || matches!(owner, "Guest" | "guest" | "Kind")) {
+            return None;
+        }
+        let field = self.read_words(head.as_bytes());
+        let is_third_party = is_relative || self.has_third_party(key.as_bytes());
+        (field.is_certain && !field.rules.is_empty()).then_some(Key { is_third_party, ..field })
     }
 
     /// Returns the field of personal data that stands before a remark in a heading.

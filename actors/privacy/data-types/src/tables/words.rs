@@ -25,7 +25,7 @@ const GROUPS: &str = "team|group|department|list|application";
 /// Keys that name somebody else than the person whom a record is about.
 const THIRD_PARTIES: &str = "owner|manager|supervisor|assignee|assigned to|created by|updated by|modified by|approved by|signed by|\
     submitted by|referred by|reports to|creator|approver|reviewer|reporter|emergency|emergency contact|next of kin|doctor|physician|nurse|sales rep|\
-    salesperson|rep|representative|agent|advisor|adviser|recruiter|referrer|assistant|spouse|guardian|mother|father|mum|mom|dad|carer|teacher|\
+    salesperson|rep|representative|agent|advisor|adviser|recruiter|referrer|referee|assistant|spouse|guardian|mother|father|mum|mom|dad|carer|teacher|\
     guarantor|insured|watcher|nok|mgr|attending|surgeon|clinician|seen by|\
     prepared by|checked by|written by|handled by|reported by|reviewed by|tested by|acked by|suggested by|authored by|signed off by|\
     closed by|entered by|completed by|authorised by|authorized by|witnessed by";

@@ -21,12 +21,16 @@ struct Table<'q> {
     alias: &'q str,
     /// How many `UNION`s stand before it.
     branch: usize,
+    /// Where the subquery begins that reads it; 0 outside any.
+    scope: usize,
 }
 
 pub(super) struct Tables<'q> {
     tables: Vec<Table<'q>>,
     /// The offsets of the `UNION`s.
     unions: Vec<usize>,
+    /// The offsets at which another scope begins or goes on, each with that scope.
+    scopes: Vec<(usize, usize)>,
     /// The names that `WITH` gives to subqueries.
     subqueries: Vec<&'q str>,
 }
@@ -43,10 +47,15 @@ impl<'q> Tables<'q> {
             is_in_from = word.eq_ignore_ascii_case("from") || (is_in_from && !is_among(&AFTER_TABLES, word));
             is_among(&["from", "join", "update"], word) || (is_in_from && word == ",")
         });
-        let table_after = |at: usize| table(&words[at + 1..], branch_at(&unions, tokens[at].start));
+        let scopes = scopes(&words, &tokens);
+        let table_after = |at: usize| {
+            let (name, alias) = table(&words[at + 1..])?;
+            let offset = tokens[at].start;
+            Some(Table { name, alias, branch: branch_at(&unions, offset), scope: scope_at(&scopes, offset) })
+        };
         let tables = starts.take(MAX_TABLES).filter_map(table_after).collect();
         let subqueries = (0..words.len()).filter_map(|at| subquery(&words[at..])).take(MAX_TABLES).collect();
-        Self { tables, unions, subqueries }
+        Self { tables, unions, scopes, subqueries }
     }
 
     /// Returns the table of `c.*`, or those of `*`, at an offset.
@@ -85,11 +94,15 @@ impl<'q> Tables<'q> {
         Vec::from_iter(table.map(|table| table.name))
     }
 
-    /// Returns the tables in the branch of a `UNION` that has an offset, or all if that has none.
+    /// Returns the tables of the `SELECT` that has an offset. If it reads a subquery, they are those in its branch of a `UNION`, or all.
     fn near(&self, offset: usize) -> impl Iterator<Item = &Table<'q>> {
         let branch = branch_at(&self.unions, offset);
+        let scope = scope_at(&self.scopes, offset);
         let has_own = self.tables.iter().any(|table| table.branch == branch);
-        self.tables.iter().filter(move |table| table.branch == branch || !has_own)
+        let in_branch = self.tables.iter().filter(move |table| table.branch == branch || !has_own);
+        let is_stored = |table: &Table<'_>| table.scope == scope && !is_among(&self.subqueries, table.name);
+        let reads_tables = in_branch.clone().any(is_stored);
+        in_branch.filter(move |table| table.scope == scope || !reads_tables)
     }
 
     pub(super) fn names(&self) -> Vec<&'q str> {
@@ -99,6 +112,26 @@ impl<'q> Tables<'q> {
 
 fn branch_at(unions: &[usize], offset: usize) -> usize {
     unions.partition_point(|union| *union < offset)
+}
+
+fn scopes(words: &[&str], tokens: &[Range<usize>]) -> Vec<(usize, usize)> {
+    let mut scopes = Vec::new();
+    let mut outer = Vec::new();
+    let mut scope = 0;
+    for (at, word) in words.iter().enumerate() {
+        match *word {
+            "(" => outer.push(scope),
+            ")" => scope = outer.pop().unwrap_or_default(),
+            _ if !outer.is_empty() && word.eq_ignore_ascii_case("select") => scope = tokens[at].start,
+            _ => continue,
+        }
+        scopes.push((tokens[at].start, scope));
+    }
+    scopes
+}
+
+fn scope_at(scopes: &[(usize, usize)], offset: usize) -> usize {
+    scopes[..scopes.partition_point(|(start, _)| *start <= offset)].last().map_or(0, |(_, scope)| *scope)
 }
 
 /// Returns the name that some tokens declare, if they begin like `WITH t AS` or `, t (a, b)`.
@@ -118,10 +151,10 @@ fn unquoted(word: &str) -> &str {
     word.trim_matches(['"', '`', '[', ']'])
 }
 
-/// Returns the table that some tokens begin with, without its schema.
-fn table<'q>(words: &[&'q str], branch: usize) -> Option<Table<'q>> {
+/// Returns the table that some tokens begin with, without its schema, and the word after it.
+fn table<'q>(words: &[&'q str]) -> Option<(&'q str, &'q str)> {
     let words = if words.get(1) == Some(&".") { &words[2..] } else { words };
     let (name, rest) = words.split_first().filter(|(name, _)| name.starts_with(is_in_name))?;
     let alias = rest.iter().find(|word| !word.eq_ignore_ascii_case("as")).copied().unwrap_or_default();
-    Some(Table { name, alias, branch })
+    Some((name, alias))
 }

@@ -11,8 +11,8 @@ use aesp_values::{
     captions::{
         MAX_CAPTION_BYTES, begins_sentence, is_button, is_column_number, is_column_type, is_command,
         is_complaint, is_currency, is_footer, is_format, is_group, is_hint, is_input_mask, is_instruction,
-        is_program, is_secret_column, is_selector, is_update_mode, is_widget, is_written_for_program,
-        names_kubernetes_secret,
+        is_key_file, is_program, is_secret_column, is_selector, is_update_mode, is_widget,
+        is_written_for_program, names_kubernetes_secret,
     },
     key_words::words,
     plausible, validation,
@@ -95,6 +95,8 @@ pub(super) fn is_caption(keys: &Keys, key: Key<'_>, name: &str, value: &str, for
         || names_kubernetes_secret(name, value)
         || is_button(name, value)
         || is_selector(value)
+        || (name == "in" && matches!(value, "header" | "query" | "cookie"))
+        || is_key_file(value)
         || plausible::is_route(value)
         || is_command(value)
         || is_update_mode(name, value)

@@ -1,10 +1,13 @@
 //! Judges the numbers under a heading such as `ID number` or `License number`, which orders and software have too.
 
+use std::ops::RangeInclusive;
+
 use aesp_data_types::{
     keys::{Role, names_other},
     rule::{Rule, is_among},
 };
 use aesp_decode::json::Leaf;
+use aesp_records::Form;
 use aesp_scan::{Basis, Hit, Scan};
 use aesp_values::plausible;
 
@@ -78,6 +81,17 @@ fn asks_for_phone(heading: &str) -> bool {
 #[inline]
 pub(super) fn names_sort_code(key: &str) -> bool {
     is_among(&["sort code", "sort_code", "sortcode"], key)
+}
+
+/// Returns whether a number that lacks its key's form may be another country's, as a Peruvian `DNI` is, or may have lost a zero.
+pub(super) fn may_be_foreign(rule: &Rule, value: &Leaf<'_>) -> bool {
+    const DIGITS: RangeInclusive<usize> = 7..=14;
+    let is_of_document = !matches!(rule.row.name, "PHONE_NUMBER" | "EMAIL_ADDRESS" | "CREDIT_CARD");
+    rule.data_type.identifies
+        && is_of_document
+        && value.form() == Form::Data
+        && value.text.bytes().all(|byte| byte.is_ascii_digit() || matches!(byte, b'.' | b'-'))
+        && DIGITS.contains(&value.text.bytes().filter(u8::is_ascii_digit).count())
 }
 
 /// Returns whether a number is written as American insurers write their members': `XEA901442817`.

@@ -205,7 +205,10 @@ impl<'d> Evidence<'d> {
         let mut introduced = addressees::introduced(string.text, &self.scratch);
         introduced.extend(addressees::later_names(&self.detector.rules.keys, string.text, events));
         let mut heads = Vec::new();
-        if !events.is_empty() || identifiers.iter().any(|hit| titles::lists_contacts(string.text, hit)) {
+        let may_have_title = |hit: &Hit<'_>| {
+            titles::lists_contacts(string.text, hit) || string.text[hit.end..].starts_with("</")
+        };
+        if !events.is_empty() || identifiers.iter().any(may_have_title) {
             let is_headed = |hit: &&Hit<'_>| is_in_row(hit) || hit.data_type.name == "DATE_OF_BIRTH";
             let details: Vec<_> = self.scratch.iter().filter(is_headed).copied().collect();
             let hits = take(&mut self.scratch);
@@ -215,6 +218,9 @@ impl<'d> Evidence<'d> {
             heads = self.add_titles(string, &details, first_part);
             let mut entries = sections::of_entries(string, &identifiers, &self.parts[first_part..]);
             sections::join(&mut self.parts[first_part..], &mut entries);
+            if self.parts.len() > first_part {
+                self.add_subheadings(string, first_part);
+            }
             self.scratch.extend(take(&mut self.patterns).into_rest());
         }
         let has_lines = memchr::memchr(b'\n', string.text.as_bytes()).is_some();

@@ -19,7 +19,8 @@ use aesp_values::{
 };
 
 use super::{
-    Evidence, contacts, details, document_numbers,
+    Evidence, contacts, details,
+    document_numbers::{self, Needs},
     doubts::Kind,
     goods, headless,
     scope::{
@@ -221,6 +222,9 @@ impl<'d> Evidence<'d> {
             (None, _) if is_implied() => self.implied_number(scope, leaf),
             (None, Some(_)) if key.stem == Some(Stem::Contact) && is_long_number(leaf.text) => {
                 self.untyped_number(scope, leaf)
+            }
+            (None, Some(rule)) if document_numbers::may_be_foreign(rule, leaf) => {
+                self.doubt_whole(scope, rule, Kind::Document(Needs::NameOrBirthDate), leaf)
             }
             // A farm or a hamlet.
             (None, Some(rule)) if is_address_of_one_word(rule, leaf) => {

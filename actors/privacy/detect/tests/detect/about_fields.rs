@@ -222,3 +222,10 @@ fn a_format_and_a_variables_name_are_no_values() {
          A2,Pine Chair,«EMAIL_ADDRESS sales@example.org»,129\nA3,Oak Table,«EMAIL_ADDRESS sales@example.org»,300\n",
     ]);
 }
+
+#[test]
+fn where_a_key_is_sent_or_kept_is_no_secret() {
+    check_texts(&[
+        r#"{"api_key":{"type":"apiKey","name":"api_key","in":"header"},"private_key":"certs/server.key"}"#,
+    ]);
+}

@@ -106,3 +106,22 @@ fn a_heading_may_offer_a_number_or_an_address() {
         )]);
     }
 }
+
+#[test]
+fn a_card_of_html_needs_no_labels() {
+    let card = |name: &str, address: &str| {
+        format!("<div><h3>«PERSON {name}»</h3><p>Head of Sales</p><p>«EMAIL_ADDRESS {address}»</p></div>")
+    };
+    check_texts(&[
+        &(card("Sarah Jones", "x1@example.org") + &card("Oyelaran Fashola", "x2@example.org")),
+        "<h2>Press Enquiries</h2><p>«EMAIL_ADDRESS media@example.org»</p>",
+    ]);
+}
+
+#[test]
+fn a_channel_is_the_key_of_its_value() {
+    check_texts(&[
+        "id,contact_type,contact_detail\n1,phone,«PHONE_NUMBER 0871234567»\n",
+        r#"{"channel":"phone","value":"«PHONE_NUMBER 0871234568»"}"#,
+    ]);
+}

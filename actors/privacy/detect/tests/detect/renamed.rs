@@ -403,3 +403,25 @@ fn a_value_of_several_columns_has_the_type_of_each() {
         }
     }
 }
+
+#[test]
+fn a_tables_name_takes_no_finding_from_a_persons_record() {
+    for (query, answer) in [
+        ("select * from kunden", "[{'name': '«PERSON Müller»', 'vorname': '«PERSON Anna»'}]"),
+        ("select * from users", "[{'name': '«PERSON Ottoline»', 'email': '«EMAIL_ADDRESS x@example.org»'}]"),
+        (
+            "select name, email from team",
+            "[{'name': '«PERSON Sarah Jones»', 'email': '«EMAIL_ADDRESS sj@example.org»'}]",
+        ),
+        ("select name from users where team in (select id from teams)", "[{'name': '«PERSON Ilyes»'}]"),
+        (
+            "select name from users join products p on p.id = bought",
+            "[{'name': '«PERSON Oyelaran Fashola»'}]",
+        ),
+        ("select name from products where id in (select bought from users)", "[{'name': 'Olivia Sofa'}]"),
+    ] {
+        let builtin = Detector::builtin();
+        let detector = builtin.with_aliases(&builtin.aliases_in(query));
+        check_marked(&[&format!("\"{answer}\"")], |json| mask_with(&detector, json, &Hints::default()));
+    }
+}

@@ -167,3 +167,30 @@ fn the_variants_of_a_key_count_as_it_does() {
         r#"{"typ":"http://schemas.xmlsoap.org/ws/2005/05/identity/claims/surname","val":"«PERSON Ekholm»"}"#,
     ]);
 }
+
+#[test]
+fn a_field_keeps_its_type_before_its_owner_or_an_adjective() {
+    for heading in [
+        "Surname of child",
+        "Nom de l'élève",
+        "Nachname Kind",
+        "Apellidos del alumno",
+        "Last name - Guest",
+        "Last name (partner)",
+        "last_name_of_parent",
+    ] {
+        check_texts(&[&format!("id;{heading}\n1;«PERSON Angove»\n")]);
+    }
+    for heading in ["Mot de passe provisoire", "Passwort neu", "Contraseña temporal"] {
+        check_texts(&[&format!("id;{heading}\n1;«PASSWORD Gravel-pony7»\n")]);
+    }
+}
+
+#[test]
+fn a_national_number_of_another_form_counts_in_a_persons_record() {
+    check_texts(&[
+        "apellidos;DNI\n«PERSON Quispe»;«ES_NIF 45871236»\n",
+        "full_name,cpf\n«PERSON Joana Pires»,«BR_CPF 1234567890»\n",
+        "hour,dni\n12,45871236\n",
+    ]);
+}

@@ -4,11 +4,13 @@ use std::ops::Range;
 
 use aesp_data_types::rule::is_among;
 use aesp_scan::Hit;
-use aesp_values::{given_names, places, plausible};
+use aesp_values::{given_names, mailbox::is_role_address, places, plausible};
 
 use super::{MAX_DISTANCE_BYTES, MAX_ENTRY_BYTES, SUBHEADINGS, Style, Title, is_form_heading};
 
 const CONTAINERS: [&str; 6] = ["div", "li", "section", "article", "td", "details"];
+/// How far below its heading a card has an identifier without a label at most.
+const MAX_CARD_BYTES: usize = 256;
 const TERM_ENDS: [&str; 2] = ["<dt", "</dl"];
 /// What follows a label.
 pub(super) const LABEL_ENDS: [&str; 5] = [":", "</dt", "</th", "</label", "</td><td"];
@@ -33,7 +35,7 @@ pub(super) fn heading_above(text: &str, floor: usize, identifier: &Hit<'_>) -> O
     let first_label =
         match LABEL_ENDS.iter().filter_map(|sign| text[below..identifier.start].find(sign)).min() {
             Some(end) => below + end,
-            None if is_heading => return None,
+            None if is_heading && !is_card(text, &name, identifier) => return None,
             None => name.end,
         };
     let style = match &text[name.end..] {
@@ -43,6 +45,11 @@ pub(super) fn heading_above(text: &str, floor: usize, identifier: &Hit<'_>) -> O
     };
     let title = Title::new(text, name, style, first_label, identifier);
     (title.is_confirmed || title.may_be_name(text, identifier)).then_some(title)
+}
+
+/// Returns whether a name stands closely above a person's identifier, with no more than her job between them.
+fn is_card(text: &str, name: &Range<usize>, identifier: &Hit<'_>) -> bool {
+    identifier.start - name.end <= MAX_CARD_BYTES && !is_role_address(&text[identifier.start..identifier.end])
 }
 
 /// Returns where the card ends that has a name: with its container, or at the next term or heading that isn't one of its own.
