@@ -1,9 +1,10 @@
 //! The second pass over a document: adds the values that are known or were found elsewhere in it, and gives each hit its place.
 
+mod pass;
+
 use std::{collections::HashSet, ops::Range, sync::Arc};
 
 use aesp_decode::{
-    classes::Classes,
     folding::Folded,
     json::{Leaf, Scalar, Visitor, shifted},
     words::{stands_apart, without_zero_fraction},
@@ -11,10 +12,9 @@ use aesp_decode::{
 use aesp_scan::{Basis, Hit, Lexicon, resolve, rule_names, unfold};
 use aesp_values::continued;
 
+use self::pass::{Pass, take_hits};
 use crate::{
-    DataType, Detector, Error, Finding, MAX_FINDINGS, Place, Qualifier, Remembered,
-    addressed::Addressed,
-    cell_borders,
+    DataType, Detector, Error, Finding, MAX_FINDINGS, Place, Qualifier, Remembered, cell_borders,
     covered::layered,
     evidence::{Evidence, is_running},
     hunks,
@@ -47,60 +47,6 @@ struct Counted {
     leaf_start: usize,
     bytes: usize,
     code_points: usize,
-}
-
-/// One first pass, as far as the second has not used it.
-struct Pass<'d> {
-    evidence: &'d Evidence<'d>,
-    /// The document's certain values.
-    own: Option<Box<Remembered>>,
-    addressed: Addressed<'d>,
-    /// No shorter text can spell one of them.
-    least_own_bytes: usize,
-    /// The hits of the leaves to come.
-    ahead: &'d [(usize, Hit<'d>)],
-    displaced_ahead: &'d [(usize, Hit<'d>)],
-}
-
-impl<'d> Pass<'d> {
-    fn new(evidence: &'d Evidence<'d>) -> Self {
-        let own = Remembered::of_document(&evidence.respelled);
-        Self {
-            evidence,
-            addressed: Addressed::new(&evidence.respelled),
-            least_own_bytes: own.as_deref().map_or(usize::MAX, Remembered::least_letters),
-            own,
-            ahead: &evidence.hits,
-            displaced_ahead: &evidence.displaced,
-        }
-    }
-
-    fn has_certain_values(&self) -> bool {
-        !self.evidence.respelled.is_empty() || !self.evidence.repeated.is_empty()
-    }
-
-    /// Checks quickly whether a certain value may be in a text. Most strings are an id, a status or a link, and have none.
-    #[inline(never)]
-    fn may_find_in(&self, text: &str) -> bool {
-        let classes = Classes::of_value(text.as_bytes());
-        classes.may_have_records()
-            || (classes.has(Classes::OTHER) && memchr::memchr(b'*', text.as_bytes()).is_some())
-            || (text.starts_with(char::is_uppercase) && !classes.has(Classes::DIGIT))
-            || self.evidence.repeated.may_be_in(text)
-            || (text.len() >= self.least_own_bytes
-                && self.own.as_ref().is_some_and(|own| own.may_be_in(text, classes)))
-    }
-}
-
-/// Moves the hits of one leaf.
-#[inline]
-fn take_hits<'d>(ahead: &mut &'d [(usize, Hit<'d>)], leaf: usize, hits: &mut Vec<Hit<'d>>) {
-    while let [(number, hit), rest @ ..] = *ahead
-        && *number == leaf
-    {
-        hits.push(*hit);
-        *ahead = rest;
-    }
 }
 
 pub(crate) struct Locate<'d> {
