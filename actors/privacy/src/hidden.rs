@@ -11,7 +11,7 @@ use std::{
     sync::{Arc, Mutex, MutexGuard, PoisonError},
 };
 
-use aesp_detect::{Finding, Fingerprint, KEY, Place, REMEMBERED, Remembered};
+use aesp_detect::{CONTEXT, Finding, Fingerprint, KEY, Place, REMEMBERED, Remembered};
 use aesp_proto::{Error, PrincipalId};
 use serde::{Deserialize, Serialize};
 
@@ -156,11 +156,15 @@ impl Hidden {
         self.has_unsaved() && self.memory.remembered.count() + self.unsaved.len() > MAX_HIDDEN
     }
 
-    /// Gives a phone number that a text only mentions to the person whose record had it in another form.
-    fn with_owners_of_number(&self, finding: &Finding, mut ownership: Ownership) -> Ownership {
-        let is_mentioned = ownership.certain == 0 && (ownership.all().len() == 1 || finding.rule != KEY);
+    /// Gives a phone number or a street that a text only mentions to the person whose record had it, also in another form.
+    fn with_owners_of_mention(&self, finding: &Finding, mut ownership: Ownership) -> Ownership {
+        let is_mentioned = match finding.data_type.name.as_str() {
+            "PHONE_NUMBER" => ownership.all().len() == 1 || finding.rule != KEY,
+            "LOCATION" => finding.rule == CONTEXT,
+            _ => false,
+        };
         if is_mentioned
-            && finding.data_type.name == "PHONE_NUMBER"
+            && ownership.certain == 0
             && let Some(earlier) = self.owners_of(&finding.value)
             && !ownership.all().iter().any(|subject| earlier.owners.contains(subject))
         {
@@ -209,7 +213,7 @@ impl CallData {
         let Some(hidden) = &self.hidden else { return ownership };
         let is_owned = ownership != Ownership::default();
         if is_owned && finding.rule != REMEMBERED {
-            return hidden.with_owners_of_number(finding, ownership);
+            return hidden.with_owners_of_mention(finding, ownership);
         }
         let Some(earlier) = hidden.owners_of(&finding.value) else {
             return if is_owned { ownership } else { hidden.memory.shared_ownership(finding) };

@@ -168,7 +168,7 @@ fn first_sentence(text: &str) -> &str {
     let is_long_word = |end: usize| run_start(text.as_bytes(), end, 5, |byte| byte != b' ') + 5 == end;
     let is_before_number = |end: usize| text.as_bytes().get(end + 2).is_some_and(u8::is_ascii_digit);
     text.match_indices(". ")
-        .find(|(at, _)| is_long_word(*at) && !is_before_number(*at))
+        .find(|(at, _)| (is_long_word(*at) || postal::ends_with_town(&text[..*at])) && !is_before_number(*at))
         .map_or(text, |(at, _)| &text[..at])
 }
 

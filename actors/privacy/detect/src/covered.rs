@@ -102,7 +102,7 @@ fn may_be_column(text: &str, cover: &Hit<'_>, hit: &Hit<'_>) -> bool {
 
 /// Returns whether a hit says anything that its cover doesn't.
 fn counts_beneath(detector: &Detector, cover: &Hit<'_>, hit: &Hit<'_>) -> bool {
-    if cover.is_shield() || cover.is_binary() || hit.is_shield() || hit.data_type == cover.data_type {
+    if cover.is_shield() || cover.is_encoded() || hit.is_shield() || hit.data_type == cover.data_type {
         return false;
     }
     if detector.is_own(cover.data_type) || detector.is_own(hit.data_type) {

@@ -54,7 +54,7 @@ pub use aesp_fingerprint::Fingerprint;
 pub use aesp_records::{Outer, Slot};
 pub use aesp_scan::{
     Error, MAX_FINDINGS, MAX_HELD_BYTES,
-    rule_names::{KEY, REMEMBERED, REPEATED},
+    rule_names::{CONTEXT, KEY, REMEMBERED, REPEATED},
 };
 pub use aesp_values::phones;
 pub use allow::{AllowList, Allowance};

@@ -232,8 +232,11 @@ impl<'d> Locate<'d> {
     fn seek(&mut self, text: &str, place: Place) -> Result<(), Error> {
         let budget = &self.main.evidence.budget;
         let known = self.known;
-        let may_hold_others =
-            |hit: &Hit<'_>| hit.rule == rule_names::SCHEMA || self.detector.is_own(hit.data_type);
+        let may_hold_others = |hit: &Hit<'_>| {
+            hit.rule == rule_names::SCHEMA
+                || self.detector.is_own(hit.data_type)
+                || (hit.is_binary() && !hit.is_encoded())
+        };
         let is_covered = self
             .scratch
             .first()

@@ -14,6 +14,8 @@ use crate::{hit::Basis, text::Scan};
 const ENCODED_DASHES: usize = 8;
 /// So much base64 after an encoded label has the beginning of a body.
 const ENCODED_BODY_CHARACTERS: usize = 16;
+/// How much is read of a key without labels, so that time stays linear. One of 8,192 bits is shorter.
+const BARE_KEY_BYTES: usize = 8_192;
 /// How much of a header's name may precede its last word, as `Proxy-` does.
 const HEADER_NAME_BYTES: usize = 32;
 /// How much is read after a phrase such as `lives at`.
@@ -32,6 +34,9 @@ impl<'d> Scan<'d, '_> {
         let Some(found) = rule.alone().find(rest) else {
             return run_end(bytes, after, |byte| byte.is_ascii_alphanumeric() || matches!(byte, b'_' | b'-'));
         };
+        if rule.row.name == "PRIVATE_KEY" && rest.starts_with(b"IBA") {
+            return self.bare_key(rule, start).unwrap_or(after);
+        }
         if rule.row.name == "PRIVATE_KEY" && bytes[start] != b'-' {
             return self.encoded_key(rule, start, start + found.end());
         }
@@ -82,6 +87,16 @@ impl<'d> Scan<'d, '_> {
         self.value(rule, after, end, Basis::Surroundings);
         // A line of prose may have several addresses.
         if is_secret { end } else { after }
+    }
+
+    /// Looks at the body of a key without its label, whose version begins at an offset. Returns the end of what was read.
+    fn bare_key(&mut self, rule: &'d Rule, version: usize) -> Option<usize> {
+        let start =
+            version.checked_sub("MIIEvQ".len()).filter(|start| self.bytes[*start..].starts_with(b"MII"))?;
+        let body = &self.bytes[start..self.text.floor_char_boundary(start + BARE_KEY_BYTES)];
+        let end = start + key_length(body)?;
+        self.push(start, end, rule, rule.row.confidence, Basis::Form);
+        Some(end)
     }
 
     /// Looks at the base64 around the encoded label of a PEM block, which lies between `start` and `after`. Returns its end.

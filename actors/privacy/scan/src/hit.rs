@@ -98,6 +98,12 @@ impl<'d> Hit<'d> {
         self.data_type.name == BINARY
     }
 
+    /// Returns whether it is binary content in base64, in which any other hit is a coincidence.
+    #[inline]
+    pub fn is_encoded(&self) -> bool {
+        self.basis == Basis::Form && self.is_binary()
+    }
+
     /// Returns whether the value makes its record a person's.
     pub fn is_personal(&self, text: &str) -> bool {
         let is_about_person = |name: &str| matches!(name, "PERSON" | "DATE_OF_BIRTH");

@@ -119,3 +119,13 @@ async fn a_name_that_is_found_again_loses_the_escape_of_its_apostrophe() {
         assert_eq!(fixture.write(&format!("Dear Mr {token}, thanks.")).await, "Dear Mr O'Dwyer, thanks.");
     }
 }
+
+#[tokio::test]
+async fn her_street_in_a_sentence_is_erased_with_her() {
+    let fixture = Fixture::new().await;
+    let row = "name,email,street,phone\nIlka Bosanko,ilka@example.org,12 Fore Street,+44 7700 903071\n";
+    let seen = read_after(&fixture, row, "Mrs Bosanko lives at 12 Fore St. Call 07700 903071.").await;
+    assert!(seen.contains("<LOCATION_"), "{seen}");
+    fixture.erase(ILKA).await.unwrap();
+    assert_eq!(fixture.reversible_in(&seen).await, [""; 0]);
+}

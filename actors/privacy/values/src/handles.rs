@@ -104,8 +104,11 @@ pub fn of_name(before: &str, name: &str) -> Option<String> {
     (is_word(first) && is_word(last) && is_telling()).then(|| [first, last].concat().to_ascii_lowercase())
 }
 
-/// Returns the first and the last word of a full name, or else a name and the word before it.
+/// Returns the given name and the surname of a full name, or else a name and the word before it.
 fn outer_words<'t>(before: &'t str, name: &'t str) -> (&'t str, &'t str) {
+    if let Some((surname, given)) = name.split_once(", ") {
+        return (given.split(' ').next().unwrap_or(given), surname.rsplit(' ').next().unwrap_or(surname));
+    }
     let Some((first, rest)) = name.split_once(' ') else { return (before, name) };
     (first, rest.rsplit(' ').next().unwrap_or(rest))
 }

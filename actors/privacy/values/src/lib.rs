@@ -11,6 +11,7 @@
 //! | what only names, describes or hides a value | [`source_code`], [`captions`], [`translations`], [`validation`], [`masks`] |
 
 pub mod artifacts;
+pub mod binary;
 pub mod captions;
 pub mod cells;
 pub mod checksums;

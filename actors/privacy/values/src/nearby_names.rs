@@ -152,6 +152,8 @@ pub fn name_of_entry(text: &str, address: Range<usize>) -> Option<Range<usize>> 
     } else if own.ends_with("=\"mailto:") {
         let after = &text[address.end..text.floor_char_boundary(address.end + MAX_DISTANCE_BYTES)];
         after.split_once('>')?.1.split_once("</a>")?.0
+    } else if let Some(name) = leading_item(own) {
+        name
     } else if own.is_empty() {
         let above = lines.next()?;
         // A job stands below a name.
@@ -172,6 +174,17 @@ pub fn name_of_entry(text: &str, address: Range<usize>) -> Option<Range<usize>> 
         && named_lines::leading_person(name) == Some(name)
         && !named_lines::has_stand_in(name);
     (is_name && !everyday::is_ordinary_phrase(name)).then_some(start..start + name.len())
+}
+
+/// Returns the name that a bullet begins with, if only a remark in brackets and a sign stand between it and the end of the text.
+fn leading_item(line: &str) -> Option<&str> {
+    let item = named_lines::without_marks(line);
+    let name =
+        named_lines::leading_person(item).filter(|_| item.len() < line.len() || line.ends_with(", "))?;
+    let rest = item[name.len()..].trim_start_matches(['*', ' ']);
+    let rest =
+        rest.strip_prefix('(').and_then(|remark| remark.split_once(')')).map_or(rest, |(_, rest)| rest);
+    matches!(rest.trim_start(), ", " | "- " | "– " | "— ").then_some(name)
 }
 
 /// Returns the full names that an address spells, and one that is tied to it, if that has a common given name or a word of the address.

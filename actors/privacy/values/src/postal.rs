@@ -121,6 +121,19 @@ pub fn ends_with_distinct_postcode(value: &str) -> bool {
     matches!(value.as_bytes(), [.., b' ', b'0'..=b'9', b'A'..=b'Z', b'A'..=b'Z'])
 }
 
+/// Returns whether an address is complete: it ends with a British postcode, or with a postcode and a town such as `Kiel`.
+pub fn ends_with_town(address: &str) -> bool {
+    let mut words =
+        address[address.ceil_char_boundary(address.len().saturating_sub(MAX_BYTES))..].rsplit(' ');
+    let is_town =
+        words.next().is_some_and(|word| word.len() > "St".len() && word.starts_with(char::is_uppercase));
+    let is_postcode = |word: &str| matches!(word.len(), 4 | 5) && plausible::is_digits(word);
+    // A house number has no street before it.
+    let follows_postcode =
+        words.next().is_some_and(is_postcode) && words.next().is_some_and(plausible::has_digit);
+    ends_with_distinct_postcode(address) || (is_town && follows_postcode)
+}
+
 /// Returns the British postcode that ends a longer address. A few houses share it.
 pub fn final_postcode(address: &str) -> Option<&str> {
     if !ends_with_distinct_postcode(address) {

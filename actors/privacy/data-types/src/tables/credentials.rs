@@ -52,6 +52,9 @@ pub(super) static ROWS: &[Row] = &[
     sure("PRIVATE_KEY", "", "UFJJVkFURSBLRVk|BSSVZBVEUgS0VZ|QUklWQVRFIEtFW",
         "UFJJVkFURSBLRVk(?:tL|gQkxPQ0stL)|BSSVZBVEUgS0VZ(?:LS|IEJMT0NLLS)|QUklWQVRFIEtFW(?:S0t|SBCTE9DSy0t)")
         .examples(&["data: «LS0tLS1CRUdJTiBQUk{}lWQVRFIEtFWS0tLS0tC{a90}=»\nname: a", "LS0tLS1CRUdJTiBQUk{}lWQVRFIEtFWS0tLS0tCg=="]),
+    // The beginning of an RSA key in PKCS #8 and in PKCS #1. A diff may lack the labels.
+    sure("PRIVATE_KEY", "", "IBADANBgkqhkiG9w0BAQEFAAS|IBAAKCA|IBAAKBg", "IBADANBgkqhkiG9w0BAQEFAAS|IBAAK(?:CA|Bg)")
+        .examples(&["«MIIEvQIBADANBgkqhkiG9w0BAQEFAAS{a33}\n{a64}»\n", "«MIIEpAIBAAKCA{a51}\n{a64}»\n", "MIIEpAIBAAKCAQEA..."]),
     sure("AWS_ACCESS_KEY", "an AWS access key", "AKIA|ASIA", "A[KS]IA[0-9A-Z]{16}").examples(&["«AKIA{B16}»", "AKIA{B9}EXAMPLE", "?X-Amz-Credential=AKIA{B16}"]),
     keyed("AWS_SECRET_KEY", "an AWS secret key", "secret access key|aws secret key", "^[A-Za-z0-9/+]{40}").examples(&["aws_secret_access_key = «{a40}»", "{a40}"]),
     sure("GITHUB_TOKEN", "a GitHub token", "ghp_|gho_|ghu_|ghs_|ghr_|github_pat_", "(?:gh[pousr]_|github_pat_[A-Za-z0-9]{22}_)(?<r>[A-Za-z0-9]{36,})")

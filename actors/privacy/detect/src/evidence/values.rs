@@ -12,7 +12,7 @@ use aesp_labels::Labels;
 use aesp_records::Form;
 use aesp_scan::{Basis, Hit, Scan, linked_address, resolve, rule_names};
 use aesp_values::{
-    captions, everyday, given_names, mailbox,
+    binary, captions, everyday, given_names, mailbox,
     masks::is_masked,
     names::{self, is_keyword_name, is_written_as_login},
     passwords, phones, plausible, postal, source_code, things,
@@ -82,6 +82,11 @@ impl<'d> Evidence<'d> {
             if is_row || (classes.may_have_records() && (has_parts() || !self.has_no_records(text, classes)))
             {
                 self.read_records(scope, leaf, is_row)?;
+            }
+            if classes.has(Classes::DELIMITER) && binary::is_binary(text) {
+                let hit =
+                    Hit::new(0, text.len(), &self.detector.rules.builtin.binary, 1.0, Basis::Surroundings);
+                self.scratch.push(hit.by(rule_names::BINARY));
             }
             if matches!(scope.declared, Declared::Nothing) {
                 self.note_line(leaf)?;

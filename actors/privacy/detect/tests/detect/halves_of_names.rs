@@ -58,3 +58,10 @@ fn one_common_given_name_shows_the_columns_first_and_last_to_have_names() {
         "Route,First,Last\n7,Truro,Redruth\n9,Penzance,Falmouth\n",
     ]);
 }
+
+#[test]
+fn a_login_is_found_beside_a_name_that_begins_with_its_surname() {
+    check_texts(&[
+        "full_name,login\n\"«PERSON Smith, John»\",«PERSON jsmith»\n\"«PERSON Oltmanns, Wiebke»\",«PERSON wiebkeoltmanns»\n",
+    ]);
+}

@@ -140,3 +140,11 @@ fn a_row_that_is_cut_in_a_cell_of_several_lines_keeps_its_columns() {
         " 5,«PERSON Yusra Zelenka»,\"«LOCATION 8 Weir Close»\n",
     )]);
 }
+
+#[test]
+fn a_rotated_key_is_found_without_its_labels() {
+    check_texts(&[
+        "@@ -2,2 +2,2 @@\n-«PRIVATE_KEY MIICdwIBADANBgkqhkiG9w0BAQEFAAS{a33}»\n-«PRIVATE_KEY {a64}»\n\
+         +«PRIVATE_KEY MIICXwIBAAKBg{a51}»\n+«PRIVATE_KEY {a63}=»\n",
+    ]);
+}

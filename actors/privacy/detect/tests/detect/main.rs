@@ -7,6 +7,7 @@ mod ambiguous;
 mod answers;
 mod applications;
 mod awkward_notes;
+mod binary_texts;
 mod blobs;
 mod bound_arguments;
 mod built_json;

@@ -41,3 +41,9 @@ fn an_address_is_found_below_a_name_in_bold_and_in_a_cell_of_several_lines() {
         "| Full name | Email | Details |\n|-|-|-|\n| «PERSON Sarah Jones» | «EMAIL_ADDRESS s@example.org» | «LOCATION 9 Ash Road<br>Leeds LS1 4AB» |\n",
     ]);
 }
+
+#[test]
+fn the_names_that_begin_the_bullets_of_a_team_need_no_common_given_name() {
+    let bullet = |name: &str| format!("- **«PERSON {name}»** (Finance) – «EMAIL_ADDRESS x7@example.org»\n");
+    check_texts(&[&["Maelle Nedelec", "Oyelaran Fashola", "Ilyes Bouzid"].map(bullet).concat()]);
+}

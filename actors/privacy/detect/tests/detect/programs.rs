@@ -472,3 +472,23 @@ fn a_named_argument_after_an_arrow_is_a_value() {
         "BEGIN\n  create_user(p_name => 'app',\n     p_password  => '«PASSWORD Zx9kLm2q»');\nEND;",
     ]);
 }
+
+#[test]
+fn an_assertion_compares_a_field_with_its_literal() {
+    check_texts(&[
+        "def test(self):\n    self.assertEqual(settings.DB_PASSWORD, \"«PASSWORD Un1tSecret2!»\")\n    \
+         self.assertEqual(user.password, other, \"differs here\")\n",
+        "void test() {\n  assertEquals(\"«PASSWORD Jun1tSecret!»\", config.getPassword());\n  \
+         assertEquals(\"Wrong surname\", expected, other.getLastName());\n}",
+        "it('x', () => {\n  expect(user.lastName).toEqual('«PERSON Oltmanns»');\n  \
+         expect(user.dateOfBirth).toBe('«DATE_OF_BIRTH 1979-04-03»');\n});",
+    ]);
+}
+
+#[test]
+fn an_option_takes_a_password_and_no_subexpression() {
+    check_texts(&[
+        "openssl enc -aes256 -k «PASSWORD 0p3nsslPw» -in a",
+        "New-ADUser -Name $n -AccountPassword (Read-Host -AsSecureString)",
+    ]);
+}

@@ -128,3 +128,11 @@ fn a_greeting_is_no_part_of_a_name_above_an_address() {
 fn a_setting_that_begins_with_quoted_words_goes_on_after_them() {
     check_texts(&["last_name = «PERSON Kamau»\nstreet = «LOCATION \"The Barn\", Hill Farm»\n"]);
 }
+
+#[test]
+fn an_address_ends_before_the_next_sentence_or_a_phone_number() {
+    check_texts(&[
+        "Address: «LOCATION 12 Fore Street, Truro TR1 2AB». Please cancel my order.",
+        "Adresse: «LOCATION Mühlenweg 12, 24103 Kiel». Bitte stornieren.\nHandy «PHONE_NUMBER 0171 5550199»",
+    ]);
+}

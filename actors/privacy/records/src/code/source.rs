@@ -109,6 +109,8 @@ enum Items {
     Connection,
     /// A message and the key that signs it.
     Signature,
+    /// A value and what it should be, in either order.
+    Assertion,
     /// An option's name, and its default after so many commas.
     Option(usize),
     /// Keys and values in turns.
@@ -338,6 +340,13 @@ impl<'t> Reader<'t, '_, '_> {
         {
             self.add(Some(name), token.inside.clone(), escapes);
         }
+        if self.frame.items == Items::Assertion
+            && self.frame.clause.length == 0
+            && let Some(name) = calls::asserted_name(&text[token.end..])
+            && is_constant(string, is_formatted, quote, self.language)
+        {
+            self.add(Some(name), token.inside.clone(), escapes);
+        }
         let may_be_value = self.frame.clause.key().is_some() || self.frame.items == Items::Values;
         if may_be_value
             && !aesp_record_model::words::ends_with_binding(&text[..token.start])
@@ -428,6 +437,9 @@ impl<'t> Reader<'t, '_, '_> {
                 Clause::of(key.filter(|key| knows(key)).or(frame.subject).or(key))
             }
             Items::Tuple if frame.commas == 1 => Clause::of(key.filter(|key| knows(key))),
+            Items::Assertion if frame.commas == 1 && !frame.clause.is_quoted => {
+                Clause::of(frame.clause.name.filter(|name| knows(name)))
+            }
             Items::Login if frame.commas == 1 => Clause::of(Some("password")),
             Items::Connection if frame.commas == 2 => Clause::of(Some("password")),
             Items::Signature if frame.commas == 1 => Clause::of(Some("secret")),

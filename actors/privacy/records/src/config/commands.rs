@@ -37,6 +37,7 @@ fn programs(option: u8) -> &'static [&'static str] {
             "usermod",
         ],
         b'P' => &["sqlcmd", "bcp", "mosquitto_pub", "mosquitto_sub", "ipmitool", "zip", "unzip"],
+        b'k' => &["openssl"],
         b'a' => &["redis-cli", "valkey-cli"],
         b'w' => &["ldapsearch", "ldapadd", "ldapmodify", "ldapdelete", "ldapwhoami"],
         _ => &[],
@@ -139,7 +140,7 @@ pub fn option_key(option: &str) -> Option<&str> {
 /// Returns the letter of the short option after which a program takes a password.
 #[must_use]
 pub fn password_option(program: &str) -> Option<u8> {
-    b"pPaw".iter().copied().find(|letter| programs(*letter).contains(&program))
+    b"pPakw".iter().copied().find(|letter| programs(*letter).contains(&program))
 }
 
 /// Refuses the next option, and what help and documentation write after an option: `NAME`, `<name>`, `--password option is`.
@@ -155,7 +156,7 @@ fn is_argument(rest: &str) -> bool {
         .trim_end_matches([']', ',', '.', '`'])
         .bytes()
         .all(|byte| byte.is_ascii_uppercase() || byte == b'_');
-    !is_prose && !is_placeholder && !word.starts_with(['-', '<', '[', '\\', '|', '>', '&', '='])
+    !is_prose && !is_placeholder && !word.starts_with(['-', '<', '[', '(', '\\', '|', '>', '&', '='])
 }
 
 /// Reads `git config user.name "x"`, the `surname eq 'x'` of OData and SCIM, EDN's `:user/surname "x"` or Turtle's `foaf:surname "x"`,

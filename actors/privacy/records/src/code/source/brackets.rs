@@ -5,6 +5,7 @@ use std::borrow::Cow;
 use aesp_record_model::{
     Container, Escapes, MAX_NESTING,
     bytes::{closer_of, is_word_byte, run_end, window},
+    words::is_among,
 };
 
 use super::{
@@ -19,6 +20,8 @@ use crate::code::unpacking::Unpacking;
 /// Methods that answer a question about a list.
 const SEARCHES: [&str; 8] =
     ["include", "indexOf", "contains", "Contains", "some(", "every(", "any", "index("];
+/// A literal that is compared with such a call is compared with its argument.
+const TRANSPARENT: [&str; 5] = ["lower", "upper", "trim", "expect", "assertThat"];
 const MAX_SEARCHED_BYTES: usize = 256;
 
 /// Returns whether a list is the operand of a condition: `["a", "b"].includes(kind)`.
@@ -159,6 +162,7 @@ impl<'t> Reader<'t, '_, '_> {
                 sole(clause.fallback(clause.receiver, knows))
             }
             Call::Compares => sole(clause.receiver),
+            Call::Asserts => Frame { items: Items::Assertion, ..frame },
             Call::Sets(field) if knows(field) => sole(Some(field)),
             Call::Lists if clause.target.is_some_and(knows) => Frame { items: Items::Values, ..frame },
             Call::Pairs => Frame { items: Items::Pair, ..frame },
@@ -194,9 +198,7 @@ impl<'t> Reader<'t, '_, '_> {
         }
         self.frame.last_string = inner.last_string.or(self.frame.last_string);
         let clause = &mut self.frame.clause;
-        let is_conversion = clause
-            .name
-            .is_some_and(|name| ["lower", "upper", "trim"].iter().any(|one| name.eq_ignore_ascii_case(one)));
+        let is_conversion = clause.name.is_some_and(|name| is_among(&TRANSPARENT, name));
         clause.is_direct = false;
         clause.length += 1;
         if inner.closer == b'}' && inner.items == Items::Index {

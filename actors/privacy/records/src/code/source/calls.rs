@@ -19,6 +19,8 @@ pub(super) enum Call<'t> {
     Defaults,
     /// It compares its receiver with its argument.
     Compares,
+    /// It compares its first two arguments: `assertEqual(user.password, "x")`.
+    Asserts,
     /// It sets the field of this name: `setPassword("x")`, `.password("x")`.
     Sets(&'t str),
     /// It takes a key and its value, or its default: `put("password", "x")`, `getenv("PASSWORD", "x")`.
@@ -111,7 +113,13 @@ pub(super) fn call(path: &str) -> Call<'_> {
         "unwrap_or" | "unwrap_or_else" | "orElse" | "getOrElse" | "default" | "default_value" => {
             Call::Defaults
         }
-        "equals" | "Equals" | "equalsIgnoreCase" => Call::Compares,
+        "equals" | "Equals" | "equalsIgnoreCase" | "toBe" | "toEqual" | "toStrictEqual" | "isEqualTo" => {
+            Call::Compares
+        }
+        "assertEqual" | "assertEquals" | "assert_equal" | "assertSame" | "AreEqual" | "strictEqual" => {
+            Call::Asserts
+        }
+        "Equal" | "equal" if is_owned_by(&["Assert", "assert"]) => Call::Asserts,
         "encode" if is_owned_by(&["encoder", "Encoder"]) => Call::Wraps,
         "hash" | "hashSync" | "make" | "create" if is_owned_by(&HASHERS_OWNERS) => Call::Hashes,
         _ if HASHERS.contains(&name) => Call::Hashes,
@@ -194,4 +202,13 @@ pub(super) fn compared_name(after: &str) -> Option<&str> {
     let argument = after.strip_prefix(".equals(")?;
     let end = run_end(window(argument.as_bytes(), 0, MAX_PATH_BYTES), 0, is_word_byte);
     argument.get(end..)?.starts_with(')').then(|| &argument[..end])
+}
+
+/// Returns the field that is an assertion's last argument, from what follows its first: `, user.getPassword())`.
+pub(super) fn asserted_name(after: &str) -> Option<&str> {
+    let argument = after.strip_prefix(',')?.trim_start_matches(' ');
+    let is_in_path = |byte: u8| byte.is_ascii() && (is_word_byte(byte) || b".->$".contains(&byte));
+    let (path, rest) =
+        argument.split_at(run_end(window(argument.as_bytes(), 0, MAX_PATH_BYTES), 0, is_in_path));
+    rest.strip_prefix("()").unwrap_or(rest).starts_with(')').then(|| path.rsplit(['.', '>', '$']).next())?
 }

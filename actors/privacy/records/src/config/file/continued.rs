@@ -13,6 +13,8 @@ use crate::config::{
 
 /// A line of this length may have been folded by the program that wrote it.
 const FOLDED_BYTES: usize = 72;
+/// As in ZIP+4. A line with more has a phone number.
+const MAX_LOCALITY_DIGITS: usize = 9;
 /// The first words of lines of code and prompts that end in a colon.
 const NOT_LABELS: [&str; 11] =
     ["if", "elif", "for", "while", "with", "class", "case", "def", "enter", "type", "retype"];
@@ -123,6 +125,6 @@ fn is_locality(line: &str) -> bool {
     let has_words = line.contains(' ') && line.contains(char::is_uppercase) && !sentences::is_sentence(line);
     line.len() <= 48
         && has_words
-        && line.contains(|sign: char| sign.is_ascii_digit())
+        && (1..=MAX_LOCALITY_DIGITS).contains(&line.bytes().filter(u8::is_ascii_digit).count())
         && !line.contains(['@', '+', ':', '='])
 }
