@@ -5,10 +5,11 @@ use serde_json::json;
 use crate::marked::{check_marked, check_texts, mask};
 
 pub(crate) fn assert_hidden(cases: impl IntoIterator<Item = (String, &'static str)>) {
+    let cases = Vec::from_iter(cases);
     let mut open = Vec::new();
-    for (document, value) in cases {
-        let masked = mask(&document);
-        if masked.contains(value) {
+    for of_one_document in cases.chunk_by(|one, next| one.0 == next.0) {
+        let masked = mask(&of_one_document[0].0);
+        if of_one_document.iter().any(|(_, value)| masked.contains(value)) {
             open.push(masked);
         }
     }
