@@ -144,11 +144,22 @@ struct Node<'f> {
     item_name: Option<&'f str>,
     namesakes: usize,
     other_names: usize,
+    /// The first of its items' people who has a name and an e-mail address, and whether another has other ones.
+    listed: Option<Person<'f>>,
+    lists_people: bool,
     /// Whether somebody whom it names stands in for its own person.
     has_stand_in: bool,
 }
 
-impl Node<'_> {
+impl<'f> Node<'f> {
+    fn note_item(&mut self, person: Person<'f>) {
+        if person.mail.is_some() && person.name.is_some() {
+            let first = *self.listed.get_or_insert(person);
+            let has_other_name = Person { mail: None, ..person }.differs_from(first, true);
+            self.lists_people |= has_other_name && person.differs_from(first, true);
+        }
+    }
+
     /// Returns whether it lists the answers of one person: each has one value, and one is an e-mail address.
     fn is_one_form(&self) -> bool {
         self.part.relation == Relation::Answers && self.findings == self.items && self.addressed_items == 1
@@ -227,6 +238,8 @@ impl<'f> Tree<'f> {
             item_name: None,
             namesakes: 0,
             other_names: 0,
+            listed: None,
+            lists_people: false,
             has_stand_in: false,
         });
         self.nodes.len() - 1
@@ -307,6 +320,11 @@ impl<'f> Tree<'f> {
     fn sum(&mut self) {
         for index in (ROOT..self.nodes.len()).rev() {
             let node = &mut self.nodes[index];
+            // `profiles` and `addresses` may be one person's details, or a table of people.
+            if node.lists_people && node.part.relation == Relation::Detail {
+                node.part.relation = Relation::People;
+                node.nested = Person::default();
+            }
             node.person = node.person.or(node.nested);
             if index == ROOT {
                 return;
@@ -323,6 +341,9 @@ impl<'f> Tree<'f> {
             parent.findings += findings;
             parent.children += 1;
             parent.items += usize::from(is_item);
+            if is_item {
+                parent.note_item(person);
+            }
             parent.addressed_items += usize::from(is_item && person.mail.is_some());
             parent.columns += usize::from(is_column);
             parent.in_columns += if is_column { findings } else { 0 };

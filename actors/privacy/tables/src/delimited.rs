@@ -26,6 +26,9 @@ const UNIT_SEPARATOR: u8 = 0x1f;
 /// How many line breaks a header may hold.
 const MAX_HEADER_BREAKS: usize = 16;
 
+/// As many as a date has.
+const MAX_HEADING_DIGITS: usize = 8;
+
 /// With the empty rows between them.
 const MAX_LINES_BELOW_TITLE: usize = 3;
 
@@ -127,7 +130,7 @@ fn read_in<'t>(dialect: Dialect, candidate: &Candidate<'t, '_>) -> Option<Table<
     }
     // pandas numbers a sheet's headings as its first row.
     let is_numbered = header.first() == "0" && header.has_headings(candidate.vocabulary);
-    if !is_header(&header) && !is_numbered {
+    if (!is_header(&header) && !is_numbered) || continues_entry(&header, candidate.line.text) {
         return None;
     }
     // The search for a closing quote ends at the next quote, so it needs no limit to stay linear.
@@ -148,6 +151,12 @@ fn read_in<'t>(dialect: Dialect, candidate: &Candidate<'t, '_>) -> Option<Table<
         tab_stops::align(&mut body.table);
     }
     Some(body.table)
+}
+
+/// Returns whether a line is indented and has a long number, as the second line of a contact's bullet does.
+fn continues_entry(row: &Row<'_>, line: &str) -> bool {
+    let has_long_number = |cell: &str| cell.bytes().filter(u8::is_ascii_digit).count() > MAX_HEADING_DIGITS;
+    line.starts_with(' ') && row.texts().any(has_long_number)
 }
 
 /// Returns whether each row begins with a label that has no heading, as R and pandas may write them.

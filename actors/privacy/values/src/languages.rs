@@ -18,7 +18,7 @@ pub static TRANSLATIONS: &[(&str, &str)] = &[
     ("nickname", "Spitzname|surnom|apodo|soprannome|bijnaam|pseudonim|ニックネーム|昵称|暱稱|닉네임"),
     ("date of birth", "Geburtsdatum|Geburtsdatum/-ort|Geburtsdatum und -ort|Geburtsdat.|Geburtstag|geboortedag|bursdag|Geb.-Datum|Geb.-Dat.|geboren|geboren am|date de naissance|date naissance|né le|née le|né(e) le|\
         fecha de nacimiento|fecha nacimiento|fecha nac|fec nac|fec nacimiento|fch nac|dt naissance|F. nac.|fecha de nac|F. nacimiento|geb. am|geb.|date naiss|data ur.|data nasc|data de nasc|Дата рожд|Д.р.|Ημ. Γέννησης|Ημ/νία Γέννησης|\
-        cumpleaños|data de nascimento|data nascimento|dt nascimento|dt nasc|nato il|nata il|data di nascita|data nascita|\
+        cumpleaños|data de nascimento|data nascimento|dt nascimento|dt nasc|nato il|nata il|nato/a il|data di nascita|data nascita|\
         geboortedatum|data urodzenia|födelsedatum|födelsedag|född|født|fødselsdag|syntymäpäivä|syntynyt|DDN|compleanno|verjaardag|urodziny|data de aniversário|\
         doğum günü|születésnap|narozen|narozena|fødselsdato|foedselsdato|syntymäaika|datum narození|dátum narodenia|születési dátum|\
         születési idő|data nașterii|ημερομηνία γέννησης|doğum tarihi|дата рождения|день рождения|дата народження|生年月日|誕生日|出生日期|\
@@ -31,7 +31,7 @@ pub static TRANSLATIONS: &[(&str, &str)] = &[
         lakcím|διεύθυνση|adresi|адрес|адрес проживания|адрес регистрации|адреса|地址|주소"),
     ("city", "Stadt|Ort|ville|commune|ciudad|localidad|población|municipio|cidade|bairro|città|comune|località|plaats|stad|miasto|miejscowość|\
         postort|poststed|kaupunki|město|obec|város|oraș|πόλη|şehir|ilçe|mahalle|город|місто|市区町村|城市|도시"),
-    ("home city", "Wohnort|Geburtsort|Geb.-Ort|lieu de naissance|lugar de nacimiento|luogo di nascita|nato a|nata a|né à|née à|né(e) à|geboren in|woonplaats|geboorteplaats|miejsce urodzenia|\
+    ("home city", "Wohnort|Geburtsort|Geb.-Ort|lieu de naissance|lugar de nacimiento|luogo di nascita|nato a|nata a|nato/a a|né à|née à|né(e) à|geboren in|woonplaats|geboorteplaats|miejsce urodzenia|\
         doğum yeri|место рождения"),
     ("house number", "Hausnummer|Hausnr|huisnummer|numero civico|numer domu|husnummer|квартира"),
     ("postal code", "PLZ|Postleitzahl|code postal|código postal|CEP|codice postale|kod pocztowy|postnummer|postnr|postinumero|\

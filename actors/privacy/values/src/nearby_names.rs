@@ -157,7 +157,8 @@ pub fn name_of_entry(text: &str, address: Range<usize>) -> Option<Range<usize>> 
     } else if own.is_empty() {
         let above = lines.next()?;
         // A job stands below a name.
-        let is_first = lines.next().is_none_or(|line| !line.contains(char::is_alphanumeric));
+        let is_item = named_lines::without_bullet(above).len() < above.len();
+        let is_first = is_item || lines.next().is_none_or(|line| !line.contains(char::is_alphanumeric));
         is_first.then(|| margins::content(above, true))?
     } else {
         let label =

@@ -8,7 +8,7 @@ use std::ops::Range;
 use aesp_data_types::rule::is_among;
 use aesp_decode::json::Leaf;
 use aesp_scan::{Basis, Hit, rule_names};
-use aesp_values::{entries, everyday, given_names, mailbox::Mailbox, margins, named_lines};
+use aesp_values::{entries, everyday, given_names, mailbox::Mailbox, margins, named_lines, plausible};
 
 use super::{
     Evidence,
@@ -240,6 +240,7 @@ fn title_above(text: &str, near: usize, identifier: &Hit<'_>) -> Option<Title> {
             Some(colon) if job_lines == 0 => first_label = Some(start + colon),
             None if !has_words && unconfirmed.is_some() => break,
             None if !has_words || is_subheading(line) || is_drawer(line) => {}
+            None if first_label.is_some() && job_lines == 0 && is_lone_address(line) => job_lines += 1,
             None if first_label.is_some() && job_lines < MAX_JOB_LINES && is_job(line) => job_lines += 1,
             _ => break,
         }
@@ -280,6 +281,10 @@ fn is_job(line: &str) -> bool {
         && !words.ends_with([',', '!', '?'])
 }
 
+fn is_lone_address(line: &str) -> bool {
+    line.contains('@') && !line.trim_ascii_end().contains(' ')
+}
+
 /// Returns whether a line is a key of YAML or a section of INI, and has no word for a part of a form.
 fn names_section(line: &str) -> bool {
     line.trim_ascii_end().ends_with([':', ']']) && !has_form_word(line)
@@ -306,7 +311,11 @@ fn name_in(line: &str) -> Option<Range<usize>> {
     if rest.contains([':', '=']) {
         return None;
     }
-    named_lines::leading_person(rest).map(|name| start..start + name.len())
+    let is_inverted = |(surname, given): (&str, &str)| {
+        !surname.contains(' ') && given_names::has_given_name(given) && plausible::full_name(rest)
+    };
+    let inverted = || rest.split_once(", ").is_some_and(is_inverted).then_some(rest);
+    named_lines::leading_person(rest).or_else(inverted).map(|name| start..start + name.len())
 }
 
 /// Returns whether an e-mail address has a word of a name before its `@`, or only its initials.

@@ -47,3 +47,35 @@ fn the_names_that_begin_the_bullets_of_a_team_need_no_common_given_name() {
     let bullet = |name: &str| format!("- **«PERSON {name}»** (Finance) – «EMAIL_ADDRESS x7@example.org»\n");
     check_texts(&[&["Maelle Nedelec", "Oyelaran Fashola", "Ilyes Bouzid"].map(bullet).concat()]);
 }
+
+#[test]
+fn each_entry_of_a_list_is_a_record_with_its_name() {
+    let people = [
+        ["Sarah Jones", "sj77@example.org", "07700 900125"],
+        ["David Smith", "x12@example.org", "07700 900126"],
+    ];
+    for (entry, fields) in [
+        ("1. NAME\n   MAIL\n", 2),
+        ("NAME\nMAIL\nPhone: TEL\nTeam: 4\n\n", 3),
+        ("- NAME, MAIL\n  tel. TEL, mornings\n", 3),
+        ("- NAME, MAIL\n  mornings only, tel. TEL\n", 3),
+    ] {
+        let fill = |[name, mail, phone]: [&str; 3]| {
+            entry.replace("NAME", name).replace("MAIL", mail).replace("TEL", phone)
+        };
+        let text = people.map(fill).concat();
+        let findings = Detector::builtin().scan_text(&text, &Hints::default()).unwrap();
+        let records = findings.chunk_by(|one, next| one.record == next.record);
+        let values =
+            records.map(|record| Vec::from_iter(record.iter().map(|finding| finding.value.as_str())));
+        assert_eq!(Vec::from_iter(values), [&people[0][..fields], &people[1][..fields]], "{text}");
+    }
+}
+
+#[test]
+fn a_title_may_begin_with_the_surname() {
+    check_texts(&[
+        "«PERSON Brenchley, Sarah»\n  DOB: «DATE_OF_BIRTH 02/02/1961»\n  Mail: «EMAIL_ADDRESS a@example.org»\n",
+        "Sales, North\n  Tel: «PHONE_NUMBER 07700 900911»\n  Mail: «EMAIL_ADDRESS a@example.org»\n",
+    ]);
+}

@@ -101,6 +101,22 @@ fn each_person_of_a_list_has_a_record() {
 }
 
 #[test]
+fn a_list_of_profiles_is_one_persons_unless_names_and_addresses_differ() {
+    let profiles = |name: &str| {
+        let profiles =
+            json!([{"name": "Sarah Brack", "email": "s@x.org"}, {"name": name, "email": "j@x.org"}]);
+        letters(&scan(&json!({"email": "s@x.org", "profiles": profiles}).to_string()))
+    };
+    assert_eq!(profiles("Sarah Brack"), "aaaaa");
+    assert!(profiles("James Cleve").ends_with("cc"));
+
+    let dump = "-- dump\n\
+        INSERT INTO profiles (name,email) VALUES ('Sarah Brack','s@x.org'),('James Cleve','j@x.org');\n\
+        INSERT INTO users (name,email) VALUES ('Ann Trew','a@x.org');";
+    check(&[(dump, "aabbcc")], |text| json!(text).to_string());
+}
+
+#[test]
 fn blocks_rows_and_cards_are_records() {
     let card = |name: &str| {
         format!("BEGIN:VCARD\r\nFN:{name} Quill\r\nEMAIL:{name}@x.org\r\nBDAY:1984-03-09\r\nEND:VCARD\r\n")
