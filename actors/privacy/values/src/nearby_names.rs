@@ -180,8 +180,11 @@ pub fn name_of_entry(text: &str, address: Range<usize>) -> Option<Range<usize>> 
 /// Returns the name that a bullet begins with, if only a remark in brackets and a sign stand between it and the end of the text.
 fn leading_item(line: &str) -> Option<&str> {
     let item = named_lines::without_marks(line);
-    let name =
-        named_lines::leading_person(item).filter(|_| item.len() < line.len() || line.ends_with(", "))?;
+    let is_marked = item.len() < line.len();
+    if !is_marked && !line.ends_with(", ") {
+        return None;
+    }
+    let name = named_lines::leading_person(item)?;
     let rest = item[name.len()..].trim_start_matches(['*', ' ']);
     let rest =
         rest.strip_prefix('(').and_then(|remark| remark.split_once(')')).map_or(rest, |(_, rest)| rest);
